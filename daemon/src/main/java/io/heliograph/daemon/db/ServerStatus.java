@@ -13,7 +13,6 @@ import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -103,8 +102,6 @@ public record ServerStatus(
     /** MySQL manual, "Replication I/O (Receiver) Thread States". */
     private static final Set<String> AWAITING_EVENT =
             Set.of("Waiting for source to send event", "Waiting for master to send event");
-
-    private static final Pattern COUNT = Pattern.compile("\\d{1,9}");
 
     /**
      * Clients whose writes hang on a reachable server.
@@ -324,10 +321,12 @@ public record ServerStatus(
      * False for a status that another node has probed.
      */
     public boolean hasDifferentHostOrPort(ServerStatus other) {
-        return Stream.of("hostname", "port")
-                .anyMatch(name -> settings.containsKey(name)
-                        && other.settings.containsKey(name)
-                        && !Objects.equals(settings.get(name), other.settings.get(name)));
+        return differsIn("hostname", other) || differsIn("port", other);
+    }
+
+    private boolean differsIn(String setting, ServerStatus other) {
+        String own = settings.get(setting);
+        return own != null && !own.equals(other.settings.getOrDefault(setting, own));
     }
 
     /** Whether this is the same process as {@code before}, or a restarted one that has lost no transaction. */
@@ -356,7 +355,7 @@ public record ServerStatus(
         return isWritable == before.isWritable
                 && (blockedWrites == null) == (before.blockedWrites == null)
                 && isSameRun(before)
-                && role().equals(before.role());
+                && hasConnectionsOf(before);
     }
 
     /** Whether it is configured to replicate from the same addresses as the other one, and from at least one. */
@@ -370,10 +369,17 @@ public record ServerStatus(
                 .toList();
     }
 
-    private List<Source> role() {
-        return sources.stream()
-                .map(source -> Source.of(source.id, source.host, source.port, source.isReceiving))
-                .toList();
+    private boolean hasConnectionsOf(ServerStatus before) {
+        boolean isSame = sources.size() == before.sources.size();
+        for (int i = 0; isSame && i < sources.size(); i++) {
+            Source now = sources.get(i);
+            Source then = before.sources.get(i);
+            isSame = now.id.equals(then.id)
+                    && now.host.equals(then.host)
+                    && now.port == then.port
+                    && now.isReceiving == then.isReceiving;
+        }
+        return isSame;
     }
 
     // ---- semi-synchronous replication
@@ -659,8 +665,12 @@ public record ServerStatus(
     }
 
     private int count(String setting) {
-        String text = settings.getOrDefault(setting, "");
-        return COUNT.matcher(text).matches() ? Integer.parseInt(text) : 0;
+        String text = settings.getOrDefault(setting, "0");
+        try {
+            return Math.max(0, Integer.parseInt(text));
+        } catch (NumberFormatException e) {
+            return 0;
+        }
     }
 
     /** The dialect and behaviour of a MySQL or MariaDB server. Only the node that has probed it knows its version. */

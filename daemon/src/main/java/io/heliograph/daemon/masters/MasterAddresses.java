@@ -149,8 +149,10 @@ final class MasterAddresses {
             List<Map<String, ResolvedAddresses>> others,
             Purpose purpose) {
         boolean resolvesAllToIpv4 = masters.stream()
-                .map(master -> own.getOrDefault(master.address().host(), NONE))
-                .noneMatch(found -> found.routable().ipv4().isEmpty());
+                .map(master -> master.address().host())
+                .allMatch(host -> HostLocal.isExplicit(host)
+                        ? host.equals(own.getOrDefault(host, NONE).ipv4())
+                        : !own.getOrDefault(host, NONE).routable().ipv4().isEmpty());
         Map<String, ResolvedAddresses> known = resolvesAllToIpv4 ? Map.of() : knownAddresses();
         int needed = purpose == Purpose.REQUEST ? 1 : Math.min(2, log.members().size());
         Map<String, Set<String>> warnings = new TreeMap<>();

@@ -30,6 +30,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
@@ -196,8 +197,10 @@ public final class DatabaseProbe implements AutoCloseable {
     public CompletableFuture<ServerStatus> probe(HostPort server, Duration maxAge) {
         Opened opened = open(server, maxAge);
         CompletableFuture<ServerStatus> response = opened.connection()
-                .thenCompose(connection ->
-                        status(connection, maxAge).thenCompose(status -> addBlockedWrites(server, connection, status)));
+                .thenComposeAsync(
+                        connection -> status(connection, maxAge)
+                                .thenCompose(status -> addBlockedWrites(server, connection, status)),
+                        loop);
         return withTimeout(response).whenComplete((status, failure) -> {
             if (failure == null ? status.maxConnections() > 0 : isTooManyConnections(failure)) {
                 observeConnections(server, status);
@@ -398,13 +401,14 @@ public final class DatabaseProbe implements AutoCloseable {
     private CompletableFuture<ServerStatus> withTimeout(CompletableFuture<ServerStatus> response) {
         loop.execute(() -> {
             long end = System.nanoTime() + timeout.toNanos();
-            loop.schedule(
+            Future<?> timer = loop.schedule(
                     () -> response.completeExceptionally(
                             System.nanoTime() - end < STALL_THRESHOLD.toNanos()
                                     ? new TimeoutException()
                                     : new CancellationException("this node stalled during the probe")),
                     timeout.toMillis(),
                     TimeUnit.MILLISECONDS);
+            response.whenComplete((status, failure) -> timer.cancel(false));
         });
         return response;
     }

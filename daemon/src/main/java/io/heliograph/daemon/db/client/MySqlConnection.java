@@ -330,6 +330,11 @@ final class MySqlConnection extends SqlConnection {
     @Override
     void sendQuery(ChannelHandlerContext connected, String sql) {
         step = step == Step.IDLE ? Step.COLUMN_COUNT : step;
-        send(connected, 0, connected.alloc().buffer().writeByte(COM_QUERY).writeBytes(utf8(sql)));
+        byte[] text = utf8(sql);
+        ByteBuf packet = connected.alloc().buffer(text.length + 5);
+        connected.write(packet.writeMediumLE(text.length + 1)
+                .writeByte(0)
+                .writeByte(COM_QUERY)
+                .writeBytes(text));
     }
 }

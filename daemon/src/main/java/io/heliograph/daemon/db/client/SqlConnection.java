@@ -51,6 +51,9 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /** The query for a replica's heartbeats; null if none is needed, or the server has denied it. */
     volatile @Nullable String heartbeatQuery;
 
+    /** The last list of variables, which rarely changes, and what was parsed from it; null before the first. Confined to Netty's thread. */
+    Map.@Nullable Entry<String, Map<String, String>> variables;
+
     /** The version in the handshake of MySQL or MariaDB; empty before it, and for PostgreSQL. */
     volatile String version = "";
 
@@ -65,6 +68,8 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     final List<String> columns = new ArrayList<>();
     private final List<Map<String, String>> rows = new ArrayList<>();
     private int received;
+
+    private boolean isFlushDue;
 
     SqlConnection(HostPort server, DatabaseLogin login) {
         this.server = server;
@@ -90,10 +95,19 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
             }
             results.add(future);
             sendQuery(connected, sql);
+            if (!isFlushDue) {
+                // queries that are sent together share one system call
+                isFlushDue = true;
+                connected.executor().execute(() -> {
+                    isFlushDue = false;
+                    connected.flush();
+                });
+            }
         });
         return future;
     }
 
+    /** Need not flush. */
     abstract void sendQuery(ChannelHandlerContext connected, String sql);
 
     abstract void received(ChannelHandlerContext connected, ByteBuf message) throws ServerError;

@@ -78,6 +78,8 @@ final class StatusQueries {
 
     private static final int MAX_SETTINGS = 3_000;
 
+    private static final int EXPECTED_SETTINGS = 64;
+
     private static final Set<String> GTIDS = Set.of("position", "history", "Gtid_IO_Pos", "Retrieved_Gtid_Set");
 
     static final String TABLE_DENIED_ERROR = "1142";
@@ -144,7 +146,7 @@ final class StatusQueries {
         var earlyHeartbeats = expected == null ? null : heartbeats(connection, maxAge);
         return status.thenCompose(rows -> {
             Map<String, String> role = rows.get(0);
-            Map<String, String> settings = settings(role);
+            Map<String, String> settings = settings(connection, role);
             Flavor flavor = Flavor.of(settings.getOrDefault("version", ""));
             boolean isGroup =
                     !settings.getOrDefault("group_replication_group_name", "").isEmpty();
@@ -220,9 +222,9 @@ final class StatusQueries {
             int gtids = 0;
             for (Map<String, String> row : rows) {
                 row.replaceAll((column, text) -> GTIDS.contains(column) ? text : truncate(column, text));
-                gtids += GTIDS.stream()
-                        .mapToInt(column -> row.getOrDefault(column, "").length())
-                        .sum();
+                for (String column : GTIDS) {
+                    gtids += row.getOrDefault(column, "").length();
+                }
             }
             if (gtids > MAX_GTIDS) {
                 throw new CompletionException(
@@ -235,29 +237,47 @@ final class StatusQueries {
     private static String truncate(String column, String text) {
         int max = column.equals("settings") ? MAX_SETTINGS : MAX_TEXT;
         String start = text.length() <= max ? text : text.substring(0, max);
-        // in JSON, each would become six characters
-        return start.chars().allMatch(each -> each >= ' ') ? start : start.replaceAll("\\p{Cntrl}", " ");
+        for (int i = 0; i < start.length(); i++) {
+            if (start.charAt(i) < ' ') {
+                return start.replaceAll("\\p{Cntrl}", " "); // in JSON, each would become six characters
+            }
+        }
+        return start;
     }
 
-    private static Map<String, String> settings(Map<String, String> role) {
-        Map<String, String> settings = new HashMap<>();
+    private static Map<String, String> settings(SqlConnection connection, Map<String, String> role) {
+        Map<String, String> settings = new HashMap<>(EXPECTED_SETTINGS);
         settings.put("version", ServerText.name(role.getOrDefault("version", "")));
         settings.put(ServerStatus.SIGN, role.getOrDefault("sign", ""));
         settings.put(ServerStatus.CLOCK, role.getOrDefault("clock", ""));
         settings.put(ServerStatus.MAX_CONNECTIONS, role.getOrDefault("max_connections", ""));
         settings.put("account", ServerText.name(role.getOrDefault("account", "")));
-        for (String each : (role.getOrDefault("settings", "") + " " + role.getOrDefault("counters", "")).split(" ")) {
-            int end = each.indexOf('=');
-            if (end > 0) {
-                settings.put(each.substring(0, end), each.substring(end + 1));
-            }
+        String text = role.getOrDefault("settings", "");
+        var variables = connection.variables;
+        if (variables == null || !variables.getKey().equals(text)) {
+            variables = Map.entry(text, assignments(text));
+            connection.variables = variables;
         }
+        settings.putAll(variables.getValue());
+        settings.putAll(assignments(role.getOrDefault("counters", "")));
         BINLOG_COUNTERS.stream()
                 .map(settings::remove)
                 .filter(Objects::nonNull)
                 .reduce((one, other) -> one.equals("0") ? other : one)
                 .ifPresent(count -> settings.put(ServerStatus.BINLOG_WRITES, count));
         return settings;
+    }
+
+    /** Parses words of the form {@code name=value}. */
+    private static Map<String, String> assignments(String text) {
+        Map<String, String> values = new HashMap<>();
+        for (String each : text.split(" ", -1)) {
+            int end = each.indexOf('=');
+            if (end > 0) {
+                values.put(each.substring(0, end), each.substring(end + 1));
+            }
+        }
+        return values;
     }
 
     private static ServerStatus mysqlServer(

@@ -29,10 +29,12 @@ final class LastWrite {
             throws IOException, InterruptedException {
         long started = System.nanoTime();
         long changed = started;
+        long read = started;
         List<String> known = List.of();
         while (System.nanoTime() - started < timeout.toNanos()) {
-            boolean isDone = System.nanoTime() - changed > QUIET.toNanos()
-                    && consuls.stream().allMatch(isComplete);
+            boolean isQuiet = System.nanoTime() - Math.max(changed, read) > QUIET.toNanos();
+            boolean isDone = isQuiet && consuls.stream().allMatch(isComplete);
+            read = isQuiet ? System.nanoTime() : read;
             List<String> now = indexes(consuls);
             if (!now.equals(known)) {
                 known = now;

@@ -98,6 +98,11 @@ final class AdminLoop {
         return wait != null;
     }
 
+    /** Whether it waits for a read, an operation, a barrier or a commit, rather than for its next round. */
+    boolean isWorking() {
+        return wait != null && (wait.deadline == null || wait.pending > 0);
+    }
+
     /**
      * @param reachable the servers that the first round waits for
      */

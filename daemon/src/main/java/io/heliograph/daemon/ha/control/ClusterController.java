@@ -77,6 +77,11 @@ final class ClusterController {
     /** An older round says nothing about the master. */
     private static final Duration ROUND_TTL = Duration.ofSeconds(5);
 
+    /** A failover that has waited for others begins only with a probe of its master that is this recent. */
+    private static final Duration PROBE_TTL = Duration.ofSeconds(3);
+    /** See {@link #isUneventful}. Replicas are not probed more often. */
+    private static final Duration ROUTINE_INTERVAL = Duration.ofSeconds(8);
+
     private static final Duration EVENTS_INTERVAL = Duration.ofMinutes(1);
     /** An older list of disabled events is not trusted; the stall timeout is added. */
     private static final Duration EVENTS_TTL = Duration.ofMinutes(5);
@@ -101,6 +106,21 @@ final class ClusterController {
 
         /** The longest time between two probes of a cluster's master, unless this node is overloaded. */
         Duration masterInterval(String alias);
+
+        /** Whether this cluster and hundreds of others have just changed. */
+        boolean isInMassOutage(String alias);
+
+        /** Whether nothing has changed in this cluster for a while, and so many are monitored that the probe intervals have grown. */
+        boolean isStableAmongMany(String alias);
+
+        /** See {@link Query.ProbeSoon}. */
+        boolean probeSoon(String alias);
+
+        /**
+         * Whether a probe of the master has ended after this moment. If not, the cluster is probed in the next tick. Always true unless so many clusters are
+         * unstable that their masters are probed less often than every second.
+         */
+        boolean requireProbeOfMaster(String alias, Moment after);
 
         /** When the probe that is in flight to a server was sent; null for none. */
         @Nullable
@@ -176,6 +196,12 @@ final class ClusterController {
     private @Nullable Guard guard;
     private boolean isCommitting;
 
+    /** When locked reads last showed that this cluster {@link #canWait} for the failovers of others; null for never. */
+    private @Nullable Moment yieldedAt;
+
+    /** See {@link #isUneventful}. */
+    private @Nullable Moment nextRoutine;
+
     ClusterController(String alias, Context context, Probes probes, Controller.Settings settings) {
         this.alias = alias;
         this.context = context;
@@ -219,23 +245,51 @@ final class ClusterController {
                     .memory()
                     .observeProbe(
                             cluster, server, result.with(status), () -> Replicas.view(cluster, probes.report(alias))));
-            refreshPrivileges(cluster, server, result.value());
+            boolean mayInspect = !probes.isInMassOutage(alias);
+            if (mayInspect) {
+                refreshPrivileges(cluster, server, result.value());
+            }
             reconciler.drainFormerMasters(cluster, former -> probes.report(alias)
                     .getOrDefault(former, ProbeResult.NOT_PROBED)
                     .isReachable());
             if (needsReconciling(cluster)) {
-                if (server.equals(cluster.master().address()) && result.value().state() == Outcome.State.OK) {
+                boolean isMaster = server.equals(cluster.master().address());
+                if (isUneventful(cluster, result.value()) && !(isMaster && context.hasCome(nextRoutine))) {
+                    result.value().result().ifPresent(status -> reconciler.refreshEvents(cluster, server, status));
+                    return;
+                }
+                nextRoutine = isMaster ? context.moment().plus(ROUTINE_INTERVAL) : nextRoutine;
+                if (mayInspect && isMaster && result.value().state() == Outcome.State.OK) {
                     refreshEvents(cluster);
                     testReplicationLogin(cluster);
                     refreshPrivilegedUsers(cluster);
                 }
                 result.value().result().ifPresent(status -> {
                     observeForExclusion(cluster, server, status);
-                    reconciler.refreshEvents(cluster, server, status);
+                    if (mayInspect) {
+                        reconciler.refreshEvents(cluster, server, status);
+                    }
                 });
                 advance();
             }
         });
+    }
+
+    /** Whether a probe shows nothing that the rules must see at once. Among hundreds of clusters, they then run only every {@link #ROUTINE_INTERVAL}. */
+    private boolean isUneventful(RegisteredCluster cluster, Outcome<ServerStatus> probe) {
+        ServerStatus status = probe.value();
+        return status != null
+                && probes.isStableAmongMany(alias)
+                && (status.isWritable() ? canCommitWithoutLease(status) : status.isReplicating())
+                && !SelfFence.appliesTo(cluster)
+                && !cluster.isReparenting()
+                && !tenure(cluster).evidence.hasLostSemiSync();
+    }
+
+    private static boolean canCommitWithoutLease(ServerStatus master) {
+        return master.waitingCommits() == 0
+                && !(master.isSemiSyncMaster() && master.lacksSemiSyncClients())
+                && !(master.sign() instanceof Sign.Lease);
     }
 
     /**
@@ -287,7 +341,10 @@ final class ClusterController {
             loop.hurry();
         }
         loop.tick();
-        if (cluster.isDemoting() && loop.isRunning()) {
+        if (!tenure(cluster).deadStreak.holds() || cluster.isReparenting() || isReplacedMasterBack(cluster)) {
+            context.failovers().leave(alias);
+        }
+        if ((cluster.isDemoting() && loop.isRunning()) || context.failovers().isWaiting(alias)) {
             return;
         }
         ClusterView view = ownView(cluster);
@@ -297,9 +354,7 @@ final class ClusterController {
             if (dueFailover(cluster, view).isPresent()) {
                 loop.hurry();
             }
-        } else if (cluster.isReparenting()
-                || dueFailover(cluster, view).isPresent()
-                || reconciler.isDue(cluster, view)) {
+        } else if (requestStart(cluster, view)) {
             // the first lease must not wait for a replica that has gone silent together with a node
             boolean awaitsOnlyMaster = SelfFence.appliesTo(cluster)
                     && context.isAnyNodeCutOff()
@@ -314,6 +369,66 @@ final class ClusterController {
         }
     }
 
+    /** Whether the loop is needed, and may start now. A failover that is due, but may not, joins the {@link FailoverQueue}. */
+    private boolean requestStart(RegisteredCluster cluster, ClusterView view) {
+        ProbeResult master = view.get(cluster.master().address());
+        boolean hasYieldedSinceProbe = yieldedAt != null
+                && master.ageMillis() >= context.moment().since(yieldedAt).toMillis()
+                && !cluster.isChangingMaster()
+                && !isReplacedMasterBack(cluster);
+        if (!context.failovers().hasRoom() && (hasYieldedSinceProbe || canWait(cluster, view))) {
+            return false; // the next probe asks again
+        } else if (cluster.isReparenting()) {
+            return true;
+        } else if (dueFailover(cluster, view).isEmpty()) {
+            return reconciler.isDue(cluster, view);
+        }
+        return master.isReachable()
+                || isReplacedMasterBack(cluster)
+                || context.failovers().request(alias, this::requireRecentEvidence);
+    }
+
+    /** Whether the last round, and the last probe of the dead master, are recent enough to begin its failover. An older probe is repeated. */
+    boolean requireRecentEvidence() {
+        Tenure current = tenure;
+        Moment deadSince = current == null ? null : current.deadStreak.since().orElse(null);
+        if (current == null || deadSince == null) {
+            return true; // no failover is due
+        }
+        Moment oldest = Collections.max(List.of(deadSince, context.moment().plus(PROBE_TTL.negated())));
+        return probes.requireProbeOfMaster(alias, oldest) && isFresh(current.lastRound, ROUND_TTL);
+    }
+
+    /** Whether applications lose nothing if other clusters go first: the master, and no other server, accepts writes, and no hook, lease or rebuild is due. */
+    private boolean canWait(RegisteredCluster cluster, ClusterView view) {
+        ProbeResult master = view.get(cluster.master().address());
+        return master.writable()
+                && canCommitWithoutLease(master.server())
+                && view.results().filter(ProbeResult::writable).count() == 1
+                && cluster.roles().all(RoleState.Flag.REPLACED).stream().noneMatch(view::isReachable)
+                && !cluster.isChangingMaster()
+                && !(cluster.isReparenting() && settings.hooks().contains(Hook.POST_PROMOTE))
+                && !SelfFence.appliesTo(cluster)
+                && cluster.roles().rebuilding().isEmpty();
+    }
+
+    /** Its fence waits for no other cluster. */
+    private boolean isReplacedMasterBack(RegisteredCluster cluster) {
+        return cluster.roles().all(RoleState.Flag.REPLACED).stream().anyMatch(server -> {
+            ProbeResult probe = probes.report(alias).getOrDefault(server, ProbeResult.NOT_PROBED);
+            return probe.writable() || probe.bypassesReadOnly();
+        });
+    }
+
+    /** Whether a switchover or failover of this cluster has a call in flight. */
+    boolean isWorking() {
+        return loop.isWorking()
+                && cluster()
+                        .filter(cluster -> cluster.isReparenting()
+                                || tenure(cluster).deadStreak.holds())
+                        .isPresent();
+    }
+
     /** Null while it waits for nothing but probes and calls. Can change in any step. */
     @Nullable
     Moment wakeAt() {
@@ -325,8 +440,9 @@ final class ClusterController {
         return localFence.fence(reparentId);
     }
 
-    /** The cluster is no longer monitored, or this node no longer leads in the same term. */
+    /** Stops all work on the servers: there is none left, it yields to other clusters, the cluster is no longer monitored, or the term has ended. */
     void close() {
+        context.failovers().leave(alias);
         loop.stop();
         hookSlot.killIfObsolete();
         reconciler.cancelObsoleteJobs();
@@ -486,6 +602,11 @@ final class ClusterController {
             return;
         }
 
+        if (context.failovers().isAnyWaiting() && canWait(cluster, view)) {
+            yieldedAt = context.moment();
+            close();
+            return;
+        }
         Roles roles = reconciler.begin(cluster, reads.with(view), probed);
         recallDisabledEvents(cluster);
         if (cluster.isReparenting()) {

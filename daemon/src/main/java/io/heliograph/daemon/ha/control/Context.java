@@ -36,6 +36,7 @@ final class Context {
     private final Supplier<ReplicatedState> state;
     private final String node;
     private final FailoverLimit limit;
+    private final FailoverQueue failovers = new FailoverQueue();
     private final Map<Long, Pending> calls = new HashMap<>();
     /** When each recent exception was logged, by cluster and place. */
     private final Map<String, Moment> failures = new HashMap<>();
@@ -152,6 +153,10 @@ final class Context {
     /** Whether an automatic failover of this cluster would have to wait for the group's limit. */
     boolean isHeldByLimit(RegisteredCluster cluster) {
         return state().recentFailovers().holds(cluster, limit, now.millis());
+    }
+
+    FailoverQueue failovers() {
+        return failovers;
     }
 
     void emit(Effect effect) {

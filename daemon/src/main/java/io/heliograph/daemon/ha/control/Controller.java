@@ -18,7 +18,9 @@ import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.rules.Conditions;
+import io.heliograph.daemon.ha.rules.ConnectionUsage;
 import io.heliograph.daemon.ha.rules.Diagnosis;
+import io.heliograph.daemon.ha.rules.SelfFence;
 import io.heliograph.fsm.DryRun;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
@@ -26,8 +28,10 @@ import io.heliograph.fsm.StateMachine;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -39,6 +43,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
@@ -58,6 +63,10 @@ public final class Controller {
 
     /** See {@link #refreshSoon}. */
     private static final int MANY_CLUSTERS = 50;
+    /** Composing a status costs more than a probe, and no decision waits for it. */
+    private static final int STATUSES_PER_TICK = 6;
+    /** Each monitored cluster adds this much to the interval in which a status is composed without a reason. */
+    private static final Duration REFRESH_PER_CLUSTER = Duration.ofMillis(30);
     /** Between two attempts of a leader without a login to transfer its leadership. */
     private static final Duration TRANSFER_INTERVAL = Duration.ofSeconds(10);
 
@@ -94,6 +103,8 @@ public final class Controller {
         private @Nullable Moment refreshAt;
         /** When the next pause, maintenance or cooldown ends, in milliseconds since 1970. */
         private long expiryMillis = Long.MAX_VALUE;
+        /** Stays true after self-fencing is turned off, so that a fence in progress can end. */
+        private boolean hasHadSelfFencing;
 
         Entry(RegisteredCluster cluster) {
             this.cluster = cluster;
@@ -107,6 +118,18 @@ public final class Controller {
     private final Map<String, Entry> clusters = new LinkedHashMap<>();
     /** The {@link ClusterController#wakeAt} of the few clusters that have one. */
     private final Map<String, Moment> deadlines = new LinkedHashMap<>();
+
+    /** No later than the earliest of the {@link #deadlines}; null for none. */
+    private @Nullable Moment nextDeadline;
+
+    /** The clusters whose status waits to be composed, oldest first. */
+    private final Set<Entry> outdated = new LinkedHashSet<>();
+
+    /** Those among them whose diagnosis has changed, which go first. */
+    private final Set<Entry> rediagnosed = new LinkedHashSet<>();
+
+    /** How many more statuses may be composed before the next tick. */
+    private int statusBudget = STATUSES_PER_TICK;
 
     /** The end of the pause of all clusters, as last seen. */
     private long pausedUntil;
@@ -172,6 +195,28 @@ public final class Controller {
             tickAt = context.moment().plus(ProbeScheduler.TICK);
             context.runFor("", this::tick);
         }
+        if (nextDeadline != null && context.hasCome(nextDeadline)) {
+            runDeadlines();
+        }
+        context.failovers()
+                .admit(
+                        context.moment(),
+                        this::requireRecentEvidence,
+                        alias -> control(alias, ClusterController::advance));
+        Moment next = earlier(monitor.advance(), clusters.isEmpty() ? null : tickAt);
+        next = earlier(earlier(next, nextDeadline), hasStateChanged ? scanAt : null);
+        if (next != null && !next.equals(wakeAt)) {
+            wakeAt = next;
+            context.emit(new Effect.WakeAt(next));
+        }
+    }
+
+    private boolean requireRecentEvidence(String alias) {
+        Entry entry = clusters.get(alias);
+        return entry == null || entry.controller == null || entry.controller.requireRecentEvidence();
+    }
+
+    private void runDeadlines() {
         for (String alias : List.copyOf(deadlines.keySet())) {
             if (context.hasCome(deadlines.get(alias))) {
                 control(alias, ClusterController::advance);
@@ -179,15 +224,8 @@ public final class Controller {
                 deadlines.computeIfPresent(alias, (unused, at) -> context.hasCome(at) ? tickAt : at);
             }
         }
-        Moment next = earlier(monitor.advance(), clusters.isEmpty() ? null : tickAt);
-        next = earlier(next, hasStateChanged ? scanAt : null);
-        for (Moment deadline : deadlines.values()) {
-            next = earlier(next, deadline);
-        }
-        if (next != null && !next.equals(wakeAt)) {
-            wakeAt = next;
-            context.emit(new Effect.WakeAt(next));
-        }
+        nextDeadline = null;
+        deadlines.values().forEach(deadline -> nextDeadline = earlier(nextDeadline, deadline));
     }
 
     private static @Nullable Moment earlier(@Nullable Moment one, @Nullable Moment other) {
@@ -197,6 +235,12 @@ public final class Controller {
     private void tick() {
         probes.tick();
         long millis = context.now().millis();
+        statusBudget = STATUSES_PER_TICK;
+        Stream.concat(rediagnosed.stream(), outdated.stream())
+                .distinct()
+                .limit(STATUSES_PER_TICK)
+                .toList()
+                .forEach(this::show);
         for (Entry entry : clusters.values()) {
             if (entry.expiryMillis <= millis) {
                 update(entry, entry.cluster);
@@ -266,6 +310,8 @@ public final class Controller {
         if (cluster == null || cluster.monitoring().isEmpty()) {
             closeController(entry);
             clusters.remove(alias);
+            outdated.remove(entry);
+            rediagnosed.remove(entry);
             probes.remove(alias);
             monitor.remove(alias);
             context.emit(new Effect.Show(alias, null));
@@ -277,6 +323,7 @@ public final class Controller {
     private void update(Entry entry, RegisteredCluster cluster) {
         String alias = cluster.alias();
         entry.cluster = cluster;
+        entry.hasHadSelfFencing |= SelfFence.appliesTo(cluster);
         long millis = context.now().millis();
         entry.expiryMillis = LongStream.concat(
                         LongStream.of(pausedUntil, cluster.restrictions().cooldownUntil()),
@@ -308,7 +355,8 @@ public final class Controller {
         ClusterController controller = entry == null ? null : entry.controller;
         if (controller != null) {
             context.runFor(alias, () -> action.accept(controller));
-            context.runFor(alias, () -> deadlines.compute(alias, (unused, before) -> controller.wakeAt()));
+            nextDeadline = earlier(nextDeadline, deadlines.compute(alias, (unused, before) -> controller.wakeAt()));
+            context.failovers().setWorking(alias, controller.isWorking());
         }
     }
 
@@ -324,41 +372,67 @@ public final class Controller {
         catchUp(alias);
         context.runFor(alias, () -> context.complete(completed));
         control(alias, controller -> {}); // its deadline may have changed
-        refreshSoon(alias);
+        refreshSoon(alias, false);
     }
 
-    private void onProbe(String alias, HostPort server, Sample<Outcome<ServerStatus>> result) {
+    private void onProbe(String alias, HostPort server, Sample<Outcome<ServerStatus>> result, boolean isChanged) {
         catchUp(alias);
         control(alias, controller -> controller.onProbe(server, result));
-        refreshSoon(alias);
+        refreshSoon(
+                alias,
+                isChanged
+                        || result.value()
+                                .result()
+                                .filter(ConnectionUsage::isNearlyFull)
+                                .isPresent());
     }
 
     private void onRound(String alias, Sample<List<Report>> reports, boolean isMasterDead, @Nullable Duration silence) {
         control(alias, controller -> controller.onRound(reports, isMasterDead, silence));
         Entry entry = Objects.requireNonNull(clusters.get(alias));
         if (monitor.diagnosis(alias).equals(entry.shown)) {
-            refreshSoon(alias);
+            refreshSoon(alias, false);
         } else {
             show(entry);
         }
     }
 
     private void onQuorumRound(NodeContact contact) {
-        clusters.keySet().forEach(alias -> control(alias, controller -> controller.onQuorumRound(contact)));
+        clusters.forEach((alias, entry) -> {
+            if (entry.hasHadSelfFencing) {
+                control(alias, controller -> controller.onQuorumRound(contact));
+            }
+        });
     }
 
-    /** With many clusters, each waits for its periodic refresh: assessing it after each probe would delay the probes. */
-    private void refreshSoon(String alias) {
+    /** With many clusters, only news is shown before the periodic refresh: assessing a cluster after each probe would delay the probes. */
+    private void refreshSoon(String alias, boolean isNews) {
         Entry entry = clusters.get(alias);
-        if (entry != null && clusters.size() < MANY_CLUSTERS) {
+        if (entry != null && (isNews || clusters.size() < MANY_CLUSTERS)) {
             entry.refreshAt = null;
         }
     }
 
-    /** Composes the cluster's status, and emits it if it has changed. */
+    /** Composes the cluster's status; in a later tick, if this one has had its share. The first status is cheap, because it precedes the probes. */
     private void show(Entry entry) {
+        Duration affordable = REFRESH_PER_CLUSTER.multipliedBy(clusters.size());
+        entry.refreshAt = context.moment()
+                .plus(Collections.max(List.of(probes.masterInterval(entry.cluster.alias()), affordable)));
+        if (entry.status == null || clusters.size() < MANY_CLUSTERS || statusBudget-- > 0) {
+            outdated.remove(entry);
+            rediagnosed.remove(entry);
+            compose(entry);
+        } else {
+            outdated.add(entry);
+            if (!monitor.diagnosis(entry.cluster.alias()).equals(entry.shown)) {
+                rediagnosed.add(entry);
+            }
+        }
+    }
+
+    /** Emits the status if it has changed. */
+    private void compose(Entry entry) {
         String alias = entry.cluster.alias();
-        entry.refreshAt = context.moment().plus(probes.masterInterval(alias));
         entry.shown = monitor.diagnosis(alias);
         Readiness readiness = ask(alias, ClusterController::readiness).orElse(null);
         ClusterStatus before = entry.status;
@@ -415,6 +489,9 @@ public final class Controller {
         } else if (query instanceof Query.Probes last) {
             catchUp(last.alias());
             return probes.report(last.alias());
+        } else if (query instanceof Query.ProbeSoon soon) {
+            catchUp(soon.alias());
+            return probes.probeSoon(soon.alias());
         } else if (query instanceof Query.Lags lags) {
             return probes.lags(lags.aliases());
         } else if (query instanceof Query.Canonical name) {

@@ -91,6 +91,13 @@ final class LocalFence {
         if (cluster == null) {
             return "a node does not know of the failover yet";
         }
+        ProbeResult master = masterOf(cluster);
+        Moment sent = probes.pendingSince(cluster.master().address());
+        if (master.writable() && !acceptsWrites(cluster) && (sent == null || context.isWithin(MAX_PROBE_AGE, sent))) {
+            // among many clusters, an old probe does not mean that the master has gone silent
+            probes.probeSoon(alias);
+            return cluster.master().address() + " may still accept writes";
+        }
         if (!acceptsWrites(cluster) && !isUnverified()) {
             return "";
         }
@@ -178,6 +185,9 @@ final class LocalFence {
 
     /** What this node shows after a self-fence, until it has a quorum. */
     Optional<Diagnosis> diagnosis(RegisteredCluster cluster) {
+        if (!isDue && unconfirmed == null) {
+            return Optional.empty();
+        }
         ProbeResult master = masterOf(cluster);
         if (isDue && master.bypassesReadOnly()) {
             return Optional.of(Diagnosis.selfFencingFailed(

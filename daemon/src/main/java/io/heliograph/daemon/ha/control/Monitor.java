@@ -83,6 +83,18 @@ final class Monitor {
     private static final Duration DECISION_TIMEOUT = Duration.ofSeconds(2);
     /** Clusters that one round compares. With more, the nodes' reports would come too late. */
     private static final int MAX_COMPARED = 200;
+    /** The same for a follower, which only shows the conditions. */
+    private static final int MAX_COMPARED_BY_FOLLOWER = 50;
+    /** Busy nodes get smaller rounds, down to {@link #SMALL_ROUND}, until they respond within this time: a late report is wasted. */
+    private static final Duration PROMPT_ROUND = Duration.ofMillis(600);
+    /** The size of a round that any node can afford. {@link Priority#ROUTINE} clusters fill a round only up to it. */
+    private static final int SMALL_ROUND = 20;
+    /** So many routine clusters are added to a round of any size. */
+    private static final int MIN_ROUTINE = 4;
+    /** See {@link Priority#CHANGED}. */
+    private static final Duration CHANGED_INTERVAL = Duration.ofSeconds(1);
+    /** For a failover that is about to leave the queue. Must stay below the time for which {@link ClusterController} trusts a round. */
+    private static final Duration QUEUED_INTERVAL = Duration.ofSeconds(3);
     /** Conditions that may be wrong until every server has been probed. */
     private static final Set<Condition> NEEDS_ALL_SERVERS =
             EnumSet.of(Condition.NO_REPLICA, Condition.REPLICA_PROBE_FAILED, Condition.MASTER_PROBE_FAILED);
@@ -92,6 +104,17 @@ final class Monitor {
     interface Listener {
         /** See {@link ClusterController#onRound}. */
         void onRound(String alias, Sample<List<Report>> reports, boolean isMasterDead, @Nullable Duration silence);
+    }
+
+    /** Which clusters a round compares if it cannot compare all that are due: those first whose outage is closest to its end. */
+    private enum Priority {
+        /** A hook has reported a promotion, and the report expires soon. */
+        REPORTED,
+        /** This round can publish the new master, or precedes the failover. */
+        DECISIVE,
+        /** Something has changed since the last comparison, or a failover may have become due. At most once in {@link #CHANGED_INTERVAL}. */
+        CHANGED,
+        ROUTINE
     }
 
     /** What this node remembers of a monitored cluster. */
@@ -130,6 +153,9 @@ final class Monitor {
         /** See {@link Membership#hasLeavingMember}. */
         private boolean hasLeavingMember;
 
+        /** Whether the diagnosis may be out of date: a node has seen an unpublished change since, or a round without a quorum has ended the proposal. */
+        private boolean isOutdated;
+
         private boolean isCommitting;
 
         Progress(RegisteredCluster cluster) {
@@ -146,6 +172,8 @@ final class Monitor {
                     && cluster.roles().all(RoleState.Flag.ERRANT).isEmpty();
             if (isSettled || isCommitting || context.isWithin(SETTLING, revisedAt)) {
                 return false;
+            } else if (isOutdated) {
+                return true;
             }
             Condition condition = diagnosis.verdict().condition();
             // a replica can be off for months, but a master can be waiting for the nodes
@@ -159,14 +187,21 @@ final class Monitor {
                     || !context.isWithin(isUrgent ? STABLE_INTERVAL : WARNING_INTERVAL, comparedAt);
         }
 
-        /** Orders the due clusters if one round cannot compare all: those with a proposal go first, those just published last. */
-        Moment turn() {
-            if (hasProposal()) {
-                return comparedAt.plus(STABLE_INTERVAL.negated());
+        /** @param isNext whether its failover is among the {@link FailoverQueue#next} */
+        Priority priority(boolean isNext) {
+            if (!reported.isEmpty()) {
+                return Priority.REPORTED;
+            } else if (hasProposal()) {
+                return context.isWithin(AGREEMENT_PERIOD, proposedAt) ? Priority.ROUTINE : Priority.DECISIVE;
+            } else if (context.failovers().isWaiting(cluster.alias())) {
+                return isNext && !context.isWithin(QUEUED_INTERVAL, comparedAt) ? Priority.DECISIVE : Priority.ROUTINE;
             }
-            boolean isJustPublished = comparedAt.isAfter(revisedAt)
-                    && revisedAt.plus(URGENT_PERIOD).isAfter(comparedAt);
-            return isJustPublished ? comparedAt.plus(STABLE_INTERVAL) : comparedAt;
+            boolean mayFailOver = cluster.isDemoting()
+                    || (cluster.policy().isAutomatic()
+                            && diagnosis.verdict().condition().severity() == Severity.CRITICAL);
+            return (mayFailOver || isOutdated) && !context.isWithin(CHANGED_INTERVAL, comparedAt)
+                    ? Priority.CHANGED
+                    : Priority.ROUTINE;
         }
 
         /** Discards what earlier rounds have counted. */
@@ -202,6 +237,12 @@ final class Monitor {
 
     private boolean isRoundRunning;
 
+    /** How many clusters the next round may compare; see {@link #PROMPT_ROUND}. */
+    private int roundSize = MAX_COMPARED;
+
+    /** Whether the last round had more than enough to compare, and all of it routine. */
+    private boolean hasOnlyRoutine;
+
     /**
      * @param onQuorumRound gets each round that is late, or lacks the leader or a majority, and the next one; and each in which a node leaves or returns
      */
@@ -224,6 +265,7 @@ final class Monitor {
         if (!cluster.revision().equals(progress.cluster.revision())) {
             progress.revisedAt = context.moment();
             progress.probedAt = context.moment();
+            progress.isOutdated = false;
             progress.restart();
         }
         progress.demotingSince =
@@ -273,23 +315,45 @@ final class Monitor {
             return roundAt;
         }
         Map<String, RegisteredCluster> requested = new LinkedHashMap<>();
-        clusters.values().stream()
-                .filter(progress -> context.hasCome(compareAt) && progress.isDue())
-                .sorted(Comparator.comparing((Progress each) -> each.reported.isEmpty())
-                        .thenComparing(Progress::turn))
-                .limit(MAX_COMPARED)
-                .forEach(progress -> {
-                    progress.comparedAt = context.moment();
-                    requested.put(progress.cluster.alias(), progress.cluster);
-                });
+        for (Progress progress : context.hasCome(compareAt) ? toCompare() : List.<Progress>of()) {
+            progress.comparedAt = context.moment();
+            progress.isOutdated = false;
+            requested.put(progress.cluster.alias(), progress.cluster);
+        }
         isRoundRunning = true;
         context.call(new Call.AskPeers(new LinkedHashSet<>(requested.keySet())), round -> onReports(requested, round));
         return null;
     }
 
+    /** By {@link Priority}, and then those first that have waited longest. */
+    private List<Progress> toCompare() {
+        Set<String> next = Set.copyOf(context.failovers().next());
+        Map<Priority, List<Progress>> due = new EnumMap<>(Priority.class);
+        clusters.forEach((alias, progress) -> {
+            if (next.contains(alias) || progress.isDue()) {
+                due.computeIfAbsent(progress.priority(next.contains(alias)), unused -> new ArrayList<>())
+                        .add(progress);
+            }
+        });
+        int max = context.isLeader() ? roundSize : Math.min(roundSize, MAX_COMPARED_BY_FOLLOWER);
+        List<Progress> chosen = new ArrayList<>();
+        hasOnlyRoutine = due.keySet().equals(Set.of(Priority.ROUTINE))
+                && Objects.requireNonNull(due.get(Priority.ROUTINE)).size() > SMALL_ROUND;
+        due.forEach((priority, waiting) -> {
+            int room = priority == Priority.ROUTINE
+                    ? Math.max(MIN_ROUTINE, context.failovers().isAnyWaiting() ? 0 : SMALL_ROUND - chosen.size())
+                    : max - MIN_ROUTINE - chosen.size();
+            waiting.sort(Comparator.comparing(progress -> progress.comparedAt));
+            chosen.addAll(waiting.subList(0, Math.min(room, waiting.size())));
+        });
+        return chosen;
+    }
+
     private void onReports(Map<String, RegisteredCluster> requested, Sample<List<Report>> round) {
         isRoundRunning = false;
         roundAt = context.moment().plus(INTERVAL); // in case of an exception
+        boolean isPrompt = round.received().since(round.sent()).compareTo(PROMPT_ROUND) < 0;
+        roundSize = isPrompt ? Math.min(MAX_COMPARED, roundSize + SMALL_ROUND) : Math.max(SMALL_ROUND, roundSize / 2);
         NodeContact before = context.contact();
         NodeContact contact = context.contactOf(round);
         context.setContact(contact);
@@ -328,7 +392,7 @@ final class Monitor {
         }
         boolean isUrgent = clusters.values().stream()
                 .anyMatch(each -> each.hasProposal() || context.isWithin(URGENT_PERIOD, each.changedAt));
-        return isUrgent ? URGENT_INTERVAL : INTERVAL;
+        return isUrgent && !hasOnlyRoutine && !context.failovers().isAnyWaiting() ? URGENT_INTERVAL : INTERVAL;
     }
 
     /** Records which clusters to probe and to compare, and how often. */
@@ -355,6 +419,7 @@ final class Monitor {
             }
             progress.isDifferent = isDifferent;
             progress.reported = reported.getOrDefault(alias, Set.of());
+            progress.isOutdated |= changed.contains(alias);
             if (changed.contains(alias) || !progress.reported.isEmpty()) {
                 progress.changedAt = context.moment();
             }
@@ -384,9 +449,10 @@ final class Monitor {
                     && new Witnesses(cluster, view).confirmDeath();
         } else if (view == null) {
             progress.masterDead.observe(round, false);
-            // the report of a busy node can be late once
+            progress.isOutdated |= progress.hasProposal();
+            // the report of a busy node can be late once; an overloaded node has the condition instead of each cluster
             progress.set(
-                    progress.hadQuorum
+                    progress.hadQuorum || probes.isOverloaded()
                             ? progress.diagnosis.withoutProposal()
                             : Diagnosis.of(cluster, Condition.NO_MONITORING_QUORUM));
         } else if (context.state().isBlank(cluster)
@@ -553,9 +619,9 @@ final class Monitor {
         progress.isRemembered &= isDead;
         HostPort proposal = progress.diagnosis.verdict().masterOrNull();
         if (proposal != null) {
-            if (!progress.proposedAt.plus(AGREEMENT_PERIOD).isAfter(round.sent())
-                    && view.isNewerThan(
-                            round.received().since(progress.proposedAt).toMillis(), proposal)) {
+            if (!view.isNewerThan(round.received().since(progress.proposedAt).toMillis(), proposal)) {
+                probes.probeForDecision(progress.cluster.alias());
+            } else if (!progress.proposedAt.plus(AGREEMENT_PERIOD).isAfter(round.sent())) {
                 publish(progress, proposal);
             }
             return;

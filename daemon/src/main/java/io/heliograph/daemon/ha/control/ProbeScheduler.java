@@ -43,6 +43,9 @@ import org.jspecify.annotations.Nullable;
  * Probes the servers of all monitored clusters, and keeps the last result of each: the published master every second, replicas less often,
  * and all servers of a cluster that has just changed five times a second. With thousands of clusters the intervals grow, and the first
  * node that notices a change tells the others.
+ *
+ * <p>Each cluster has a <em>turn</em> every one to three seconds, in which its due servers are probed. An unstable cluster is also probed between its turns,
+ * but the more of them there are, the less often: see {@link #minInterval}.
  */
 final class ProbeScheduler implements ClusterController.Probes {
 
@@ -58,7 +61,7 @@ final class ProbeScheduler implements ClusterController.Probes {
     private static final int URGENCY = 40;
 
     private static final Duration STABLE_AFTER = MASTER_INTERVAL.multipliedBy(URGENCY);
-    /** Each monitored cluster adds this much to the probe interval of stable masters. */
+    /** Each monitored cluster adds this much to the probe interval of stable masters, and each unstable one to the {@link #minInterval}. */
     private static final Duration INTERVAL_PER_CLUSTER = Duration.ofMillis(10);
 
     private static final Duration MAX_MASTER_INTERVAL = Duration.ofSeconds(3);
@@ -74,14 +77,22 @@ final class ProbeScheduler implements ClusterController.Probes {
     private static final Duration CONNECTION_AGE = Duration.ofMinutes(1);
 
     private static final Duration URGENT_CONNECTION_AGE = Duration.ofSeconds(2);
-    /** Time for each new connection while many clusters change at once. */
-    private static final Duration LOGIN_COST = Duration.ofMillis(20);
-    /** The same for each probe that is not urgent. */
+    /** An urgent probe renews its connection at most once in this many times the {@link #minInterval}. */
+    private static final int INTERVALS_PER_LOGIN = 6;
+
+    /** For this long after a change, a new master is likely to appear. */
+    private static final Duration PROMOTION_PERIOD = Duration.ofSeconds(10);
+
+    /** Each server adds this much to the probe interval without a quorum. */
     private static final Duration PROBE_COST = Duration.ofMillis(1);
 
     interface Listener {
-        /** Called for each cluster of the server, after {@link #report} includes the result. */
-        void onProbe(String alias, HostPort server, Sample<Outcome<ServerStatus>> result);
+        /**
+         * Called for each cluster of the server, after {@link #report} includes the result.
+         *
+         * @param isChanged whether the server's state or role differs from its last result
+         */
+        void onProbe(String alias, HostPort server, Sample<Outcome<ServerStatus>> result, boolean isChanged);
     }
 
     /**
@@ -153,7 +164,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         /** The same, or later if other nodes or failover tools have reported a change. */
         private Moment expeditedAt = changedAt;
 
-        /** The last result of each server under its canonical names, valid while {@link #cachedVersion} is the current {@link #version}. */
+        /** The last result of each server under its canonical names; valid until the next result, while {@link #cachedVersion} is the {@link #version}. */
         private final Map<Target, ProbeResult> observed = new HashMap<>();
 
         private long cachedVersion;
@@ -163,6 +174,11 @@ final class ProbeScheduler implements ClusterController.Probes {
         private boolean isOverdue;
         /** Whether self-fencing needs fresh probes of all its servers. */
         private boolean isWithoutQuorum;
+        /** Whether it has had a turn since its last {@link #difference}. A throttled cluster is compared only then. */
+        private boolean mayCompare;
+
+        /** The tick of its next turn; 0 before the first tick. */
+        private long nextTurn;
 
         Cluster(RegisteredCluster registered) {
             this.registered = registered;
@@ -171,6 +187,25 @@ final class ProbeScheduler implements ClusterController.Probes {
         /** Whether something has changed, and no master was published since. */
         boolean isUnpublished() {
             return expeditedAt.isAfter(publishedAt);
+        }
+
+        /**
+         * Whether this tick is its turn. The alias spreads the turns of the clusters, and the node's id those of the nodes, so that one of them notices a hung
+         * master early.
+         */
+        boolean advanceTurn() {
+            if (nextTurn == 0) {
+                long slot = registered.alias().hashCode() + (long) settings.node().hashCode() * turns / 3;
+                nextTurn = ticks + Math.floorMod(slot - ticks, turns);
+            }
+            boolean isTurn = nextTurn <= ticks;
+            nextTurn += isTurn ? ((ticks - nextTurn) / turns + 1) * turns : 0;
+            return isTurn;
+        }
+
+        /** Whether another master may appear at any moment. */
+        boolean awaitsPromotion() {
+            return isUnpublished() && context.isWithin(PROMOTION_PERIOD, expeditedAt);
         }
 
         /** Whether no decision is near, so that the servers can wait for their turn. */
@@ -194,18 +229,21 @@ final class ProbeScheduler implements ClusterController.Probes {
     /** When each running probe was started. */
     private final Map<Target, Moment> inFlight = new LinkedHashMap<>();
 
-    /** Counts probe results and changes of clusters: any of them can change which server an address refers to. */
+    /** Counts changes of servers and clusters: any of them can change which server an address refers to, even in another cluster. */
     private long version;
 
-    private int ticks;
+    /** Also counts those that this node has missed, so that a busy node keeps its intervals. */
+    private long ticks;
+
+    private @Nullable Moment tickedAt;
     /** Stable clusters take turns; each is next once in this many ticks. */
     private int turns = TURNS;
 
     private long averageLatencyNanos = MASTER_INTERVAL.toNanos();
-    /** Number of servers with a shortened probe interval, counted during this tick. */
-    private int urgentServers;
-    /** The same count from the last tick; a measure of this node's load. */
-    private int lastUrgentServers;
+    /** The clusters that were not {@link Cluster#isStable} in the last tick. */
+    private int unstable;
+    /** Those among them that {@link Cluster#awaitsPromotion await a promotion}. */
+    private int awaitingPromotion;
 
     ProbeScheduler(Context context, Controller.Settings settings, Listener listener) {
         this.context = context;
@@ -270,26 +308,81 @@ final class ProbeScheduler implements ClusterController.Probes {
         if (free <= 0) {
             return;
         }
-        lastUrgentServers = urgentServers;
-        urgentServers = 0;
-        ticks++;
+        Moment last = Objects.requireNonNullElse(tickedAt, context.moment());
+        long passed = Math.max(1, context.moment().since(last).toNanos() / TICK.toNanos());
+        tickedAt = tickedAt == null ? last : last.plus(TICK.multipliedBy(passed));
+        ticks += passed;
         long stable = Math.min(clusters.size() * INTERVAL_PER_CLUSTER.toMillis(), MAX_MASTER_INTERVAL.toMillis());
         turns = Math.max(TURNS, (int) (stable / TICK.toMillis()));
         List<DueProbe> due = new ArrayList<>();
-        clusters.forEach((alias, cluster) -> {
-            if (cluster.isOverdue
-                    || Math.floorMod(alias.hashCode() - ticks, turns) == 0
-                    || !cluster.isStable()
-                    || cluster.isWithoutQuorum) {
+        int unstableNow = 0;
+        int awaitingNow = 0;
+        for (Cluster cluster : clusters.values()) {
+            boolean isStable = cluster.isStable();
+            unstableNow += isStable ? 0 : 1;
+            awaitingNow += !isStable && cluster.awaitsPromotion() ? 1 : 0;
+            boolean hasTurn = cluster.advanceTurn();
+            cluster.mayCompare |= hasTurn;
+            if (hasTurn || cluster.isOverdue || cluster.isWithoutQuorum || (!isStable && !isThrottled(cluster))) {
                 cluster.isOverdue = false;
-                cluster.servers.forEach(target -> addIfDue(cluster, target, due));
+                cluster.servers.forEach(target -> addIfDue(cluster, target, hasTurn, due));
             }
-        });
+        }
+        unstable = unstableNow;
+        awaitingPromotion = awaitingNow;
         if (due.size() > free) {
             due.sort(Comparator.comparingDouble(probe -> -probe.priority()));
             due.subList(free, due.size()).forEach(probe -> probe.cluster().isOverdue = true);
         }
         due.stream().limit(free).forEach(this::start);
+    }
+
+    /**
+     * The shortest interval that this node can afford between two probes of an unstable cluster, in nanoseconds. It grows with the number of such clusters. Only
+     * those that await a promotion count for each other, so that a thousand old outages do not delay the end of a new one.
+     */
+    private long minInterval(Cluster cluster) {
+        return (cluster.awaitsPromotion() ? awaitingPromotion : unstable) * INTERVAL_PER_CLUSTER.toNanos();
+    }
+
+    /** Whether so many clusters are unstable that this one is probed only in its turns, like a stable one. */
+    private boolean isThrottled(Cluster cluster) {
+        return minInterval(cluster) >= turns * TICK.toNanos() && cluster.validHook() == null;
+    }
+
+    @Override
+    public boolean isStableAmongMany(String alias) {
+        Cluster cluster = clusters.get(alias);
+        return cluster != null && turns > TURNS && cluster.isStable();
+    }
+
+    @Override
+    public boolean isInMassOutage(String alias) {
+        Cluster cluster = clusters.get(alias);
+        return cluster != null && context.isWithin(STABLE_AFTER, cluster.expeditedAt) && isThrottled(cluster);
+    }
+
+    /** The leader needs new probes of a cluster to end its outage. They do not wait for the {@link #minInterval}. */
+    void probeForDecision(String alias) {
+        Cluster cluster = clusters.get(alias);
+        if (cluster != null && minInterval(cluster) > URGENT_INTERVAL.toNanos()) {
+            probeSoon(alias);
+        }
+    }
+
+    @Override
+    public boolean requireProbeOfMaster(String alias, Moment after) {
+        Cluster cluster = clusters.get(alias);
+        Target master =
+                cluster == null ? null : targets.get(cluster.registered.master().address());
+        if (cluster == null || master == null || minInterval(cluster) <= MASTER_INTERVAL.toNanos()) {
+            return true; // it is probed all the time
+        }
+        boolean isRecent = master.concludedAt != null && master.concludedAt.isAfter(after);
+        if (!isRecent && !inFlight.containsKey(master)) {
+            probeSoon(alias);
+        }
+        return isRecent;
     }
 
     @Override
@@ -308,15 +401,18 @@ final class ProbeScheduler implements ClusterController.Probes {
     @Override
     public Duration masterInterval(String alias) {
         Cluster cluster = clusters.get(alias);
-        return cluster == null || cluster.isStable() ? TICK.multipliedBy(turns) : MASTER_INTERVAL;
+        return cluster == null || cluster.isStable() || minInterval(cluster) > MASTER_INTERVAL.toNanos()
+                ? TICK.multipliedBy(turns)
+                : MASTER_INTERVAL;
     }
 
     private boolean isProbeOfMasterLate(Cluster cluster) {
         Target master = targets.get(cluster.registered.master().address());
+        Duration gap = !cluster.isStable() && isThrottled(cluster) ? ClusterView.FRESH : Overload.MAX_PROBE_GAP;
         return master != null
                 && master.clusters.contains(cluster)
-                && !context.isWithin(Overload.MAX_PROBE_GAP, cluster.publishedAt)
-                && (master.concludedAt == null || !context.isWithin(Overload.MAX_PROBE_GAP, master.concludedAt));
+                && !context.isWithin(gap, cluster.publishedAt)
+                && (master.concludedAt == null || !context.isWithin(gap, master.concludedAt));
     }
 
     /** Number of probes in flight that are expected to complete soon. */
@@ -344,30 +440,49 @@ final class ProbeScheduler implements ClusterController.Probes {
         }
     }
 
+    boolean isOverloaded() {
+        return overload.holds();
+    }
+
+    @Override
+    public boolean probeSoon(String alias) {
+        Cluster cluster = clusters.get(alias);
+        if (cluster != null) {
+            cluster.servers.forEach(this::probeSoon);
+        }
+        return cluster != null;
+    }
+
     private void probeSoon(Target target) {
         target.probedAt = null;
         target.clusters.forEach(cluster -> cluster.isOverdue = true);
     }
 
-    private void addIfDue(Cluster cluster, Target target, List<DueProbe> due) {
+    private void addIfDue(Cluster cluster, Target target, boolean hasTurn, List<DueProbe> due) {
         boolean isMaster = target.address.equals(cluster.registered.master().address());
-        // with thousands of clusters, the replicas' interval grows like the masters'
         // a replaced master may accept writes as soon as it returns
-        long normal = isMaster || cluster.registered.roles().has(target.address, RoleState.Flag.UNFENCED)
-                ? MASTER_INTERVAL.toNanos()
-                : cluster.isStable()
-                        ? Math.min(MAX_REPLICA_INTERVAL.toNanos(), replicaIntervalNanos * turns / TURNS)
-                        : replicaIntervalNanos;
+        boolean mayBeWritable = isMaster || cluster.registered.roles().has(target.address, RoleState.Flag.UNFENCED);
+        long turn = TICK.toNanos() * turns;
+        // with thousands of clusters, the replicas' interval grows like the masters'
+        long stableInterval =
+                mayBeWritable ? turn : Math.min(MAX_REPLICA_INTERVAL.toNanos(), replicaIntervalNanos * turns / TURNS);
         long urgency = context.moment().since(cluster.expeditedAt).toNanos() / URGENCY;
-        long interval = context.isWithin(STABLE_AFTER, cluster.expeditedAt)
-                ? Math.min(normal, Math.max(URGENT_INTERVAL.toNanos(), urgency))
-                : normal;
-        boolean isUrgent = interval < normal;
-        urgentServers += isUrgent ? 1 : 0;
-        if (isUrgent && cluster.validHook() == null && (!cluster.isUnpublished() || target.isUnreachable())) {
-            // thousands of clusters can wait for their new masters, and these probes cannot reveal one
-            long longest = target.isUnreachable() ? MAX_MASTER_INTERVAL.toNanos() : normal;
-            interval = Math.max(interval, Math.min(longest, lastUrgentServers * PROBE_COST.toNanos()));
+        long normal;
+        long interval;
+        boolean isUrgent = false;
+        if (cluster.isStable() || isThrottled(cluster)) {
+            normal = cluster.isStable() ? stableInterval : needsEveryTurn(cluster, target) ? turn : 2 * turn;
+            // in every turn, or in the one that comes closest to the interval
+            interval = hasTurn && normal <= turn ? 1 : normal - turn / 2 + 1;
+        } else {
+            normal = mayBeWritable ? MASTER_INTERVAL.toNanos() : replicaIntervalNanos;
+            interval = context.isWithin(STABLE_AFTER, cluster.expeditedAt)
+                    ? Math.min(normal, Math.max(URGENT_INTERVAL.toNanos(), urgency))
+                    : normal;
+            isUrgent = interval < normal;
+            if (cluster.validHook() == null) {
+                interval = Math.max(interval, Math.min(stableInterval, minInterval(cluster)));
+            }
         }
         if (cluster.isWithoutQuorum) {
             long affordable = Math.max(URGENT_INTERVAL.toNanos(), targets.size() * PROBE_COST.toNanos());
@@ -386,9 +501,23 @@ final class ProbeScheduler implements ClusterController.Probes {
                 ? Double.MAX_VALUE / (1 + Math.floorMod(target.address.hashCode(), MAX_IN_FLIGHT))
                 : (double) since / wanted;
         // thousands of logins would only delay the probes
-        long login = Math.max(URGENT_CONNECTION_AGE.toNanos(), lastUrgentServers * LOGIN_COST.toNanos());
+        long login = Math.max(URGENT_CONNECTION_AGE.toNanos(), INTERVALS_PER_LOGIN * minInterval(cluster));
         long stable = isMaster ? CONNECTION_AGE.toNanos() : CONNECTION_AGE.toNanos() * turns / TURNS;
         due.add(new DueProbe(cluster, target, Duration.ofNanos(isUrgent ? Math.min(login, stable) : stable), priority));
+    }
+
+    /**
+     * Whether a server of a cluster that {@link #isThrottled} is probed in each turn, rather than in every second one. One node is enough to notice a change, and
+     * only the leader can act on it.
+     */
+    private boolean needsEveryTurn(Cluster cluster, Target target) {
+        if (!context.isLeader()) {
+            return false;
+        } else if (target.address.equals(cluster.registered.master().address())) {
+            return !target.isUnreachable();
+        }
+        return cluster.registered.roles().has(target.address, RoleState.Flag.UNFENCED)
+                || (cluster.awaitsPromotion() && !context.failovers().isWaiting(cluster.registered.alias()));
     }
 
     private void start(DueProbe probe) {
@@ -422,7 +551,8 @@ final class ProbeScheduler implements ClusterController.Probes {
         Result result = new Result(outcome, at, before == null || isChanged ? at : before.since());
         target.last = result;
         target.concludedAt = outcome.state() == Outcome.State.NOT_SENT ? target.concludedAt : at;
-        version++;
+        version += before == null || isChanged ? 1 : 0;
+        target.clusters.forEach(cluster -> cluster.observed.clear());
         for (Cluster cluster : List.copyOf(target.clusters)) {
             if (isChanged || cluster.histories.of(target.address, at).bypassesReadOnly()) {
                 cluster.changedAt = context.moment();
@@ -432,7 +562,7 @@ final class ProbeScheduler implements ClusterController.Probes {
             context.runFor(alias, () -> {
                 cluster.histories.add(
                         target.address, probeResult(cluster, target, result), cluster.known, at, sample.received());
-                listener.onProbe(alias, target.address, sample);
+                listener.onProbe(alias, target.address, sample, before == null || isChanged);
             });
         }
     }
@@ -588,7 +718,13 @@ final class ProbeScheduler implements ClusterController.Probes {
         Set<String> changed = new HashSet<>();
         Map<String, HostPort> named = new HashMap<>();
         Map<String, Map<HostPort, ProbeResult>> results = new HashMap<>();
+        Set<HostPort> unreachable = new HashSet<>();
         clusters.forEach((alias, cluster) -> {
+            if (cluster.registered.policy().isAsynchronous()) {
+                cluster.servers.stream()
+                        .filter(Target::isUnreachable)
+                        .forEach(target -> unreachable.add(target.address));
+            }
             if (cluster.isUnpublished() && context.isWithin(Controller.HOOK_VALIDITY, cluster.changedAt)) {
                 changed.add(alias);
             }
@@ -604,10 +740,6 @@ final class ProbeScheduler implements ClusterController.Probes {
             }
         });
         NodeContact contact = context.contact();
-        Set<HostPort> unreachable = targets.values().stream()
-                .filter(Target::isUnreachable)
-                .map(target -> target.address)
-                .collect(Collectors.toSet());
         return new Report(
                 context.kinds(),
                 differences,
@@ -628,12 +760,19 @@ final class ProbeScheduler implements ClusterController.Probes {
         if (cluster.isUnpublished() && context.isWithin(Controller.HOOK_VALIDITY, cluster.expeditedAt)) {
             return true; // a needless round does no harm
         }
-        Duration interval =
-                Duration.ofNanos(Math.min(MAX_REPLICA_INTERVAL.toNanos(), TICK.toNanos() * turns * turns / TURNS));
         Difference last = cluster.difference;
-        if (last == null
-                || !last.comparedAt().isAfter(cluster.changedAt)
-                || !context.isWithin(interval, last.comparedAt())) {
+        boolean isOutdated = last == null || !last.comparedAt().isAfter(cluster.changedAt);
+        if (isOutdated
+                && isThrottled(cluster)
+                && (!cluster.mayCompare || context.isWithin(STABLE_AFTER, cluster.expeditedAt))) {
+            return true; // the rounds limit their own work
+        }
+        long interval = Math.min(MAX_REPLICA_INTERVAL.toNanos(), TICK.toNanos() * turns * turns / TURNS);
+        if (isOutdated
+                || context.moment().nanos()
+                                - Objects.requireNonNull(last).comparedAt().nanos()
+                        >= interval) {
+            cluster.mayCompare = false;
             // stays if the comparison throws
             cluster.difference = new Difference(true, true, context.moment());
             context.runFor(alias, () -> cluster.difference = compare(cluster));

@@ -50,4 +50,7 @@ public sealed interface Query<R> {
 
     /** What a command would do to a cluster. Changes nothing. See {@link io.heliograph.fsm.StateMachine#dryRun} for the parameters. */
     record DryRunOf(String alias, Command command) implements Query<Forecast> {}
+
+    /** Has the servers of a cluster probed in the next tick. False if this node does not probe it. */
+    record ProbeSoon(String alias) implements Query<Boolean> {}
 }

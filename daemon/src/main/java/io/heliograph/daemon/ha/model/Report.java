@@ -16,7 +16,7 @@ import java.util.Set;
  * @param clusters probe results by alias, for the requested clusters
  * @param deadMasters evidence by alias, for the requested clusters whose master it cannot reach
  * @param hooks those that are configured on it
- * @param unreachable the servers that did not respond to its last probe
+ * @param unreachable the servers that did not respond to its last probe; only those of asynchronous clusters, whose self-fencing needs them
  * @param node its id
  * @param followers if it leads the group, the ids of the voters that responded to its last round; otherwise empty
  * @param dataCentre its {@code node.data-centre}

@@ -475,7 +475,8 @@ public final class ReparentPlanner {
             if (isFresh && readiness != null && !isSettingUp) {
                 return;
             }
-            pause(Duration.ofMillis(100));
+            topology.probeSoon(alias);
+            pause(Duration.ofMillis(200));
         }
     }
 

@@ -205,6 +205,11 @@ public final class Topology implements AutoCloseable {
         return loop.ask(new Query.Assess(alias)).map(this::withDeliveryWarnings);
     }
 
+    /** See {@link Query.ProbeSoon}. */
+    void probeSoon(String alias) {
+        loop.ask(new Query.ProbeSoon(alias));
+    }
+
     /** See {@link Query.DryRunOf}. */
     public Forecast forecast(String alias, Command command) {
         return loop.ask(new Query.DryRunOf(alias, command));

@@ -28,6 +28,8 @@ import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** One node probes servers that respond at once. */
 class ProbeSchedulerTest {
@@ -199,8 +201,11 @@ class ProbeSchedulerTest {
     }
 
     /** Otherwise, the first ones to be noticed keep the servers of other clusters from being probed at all. */
-    @Test
-    void when_a_thousand_masters_die_at_once_then_each_is_probed_less_often_than_a_single_one() {
+    @ParameterizedTest
+    @CsvSource({"true, 2", "false, 1"})
+    void when_a_thousand_masters_die_at_once_then_each_is_probed_less_often_than_a_single_one(
+            boolean isLeader, int probesOfReplica) {
+        node.setLeader(isLeader);
         for (int i = 0; i < 1_000; i++) {
             List<HostPort> servers = List.of(new HostPort("many" + i, 3306), new HostPort("replica" + i, 3306));
             servers.forEach(server -> answer(server.host(), server.equals(servers.get(0)), server.host(), "run"));
@@ -215,12 +220,45 @@ class ProbeSchedulerTest {
 
         answers.replaceAll((host, answer) ->
                 host.startsWith("many") ? CompletableFuture.failedFuture(new TimeoutException()) : answer);
-        runFor(4);
+        runFor(3);
         probeCounts.clear();
-        runFor(4);
+        runFor(6);
         for (int i = 0; i < 1_000; i++) {
             assertThat(probeCounts.get("many" + i)).isBetween(1, 3);
-            assertThat(probeCounts.get("replica" + i)).isGreaterThanOrEqualTo(3);
+            assertThat(probeCounts.get("replica" + i)).isGreaterThanOrEqualTo(probesOfReplica);
+        }
+        assertThat(probeCounts.values().stream().mapToInt(count -> count).sum()).isLessThan(4_000);
+    }
+
+    @Test
+    void when_a_master_dies_long_after_hundreds_of_others_then_it_is_probed_as_often_as_a_single_one() {
+        monitoring("old", 400);
+        runFor(5);
+        answers.replaceAll((host, answer) ->
+                host.startsWith("old") ? CompletableFuture.failedFuture(new TimeoutException()) : answer);
+        runFor(20);
+
+        answers.put("db1", CompletableFuture.failedFuture(new TimeoutException()));
+        node.step(new Event.ConnectionLost(DB1));
+        probeCounts.clear();
+        runFor(2);
+
+        assertThat(probeCounts.get("db1")).isGreaterThanOrEqualTo(8);
+    }
+
+    @Test
+    void when_ticks_are_late_and_clusters_are_added_then_no_master_misses_its_turn() {
+        for (int i = 0; i < 300; i++) {
+            monitoring("c" + i + "-", 1);
+            node.jump(Duration.ofMillis(130));
+            report();
+            for (int older = 0; older < i - 5; older += 10) {
+                String alias = "c" + older + "-0";
+                assertThat(node.ask(new Query.Probes(alias))
+                                .get(new HostPort(alias, 3306))
+                                .ageMillis())
+                        .isLessThan(Math.max(1_000, 10 * i) * 3 / 2);
+            }
         }
     }
 

@@ -35,9 +35,10 @@ class StallScenarioTest extends Scenario {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {MARIADB, MYSQL})
-    void when_the_master_hangs_then_it_is_replaced_before_its_replicas_time_out(String version) {
+    @CsvSource({MARIADB + ", 0", MYSQL + ", 0", MYSQL + ", 250", MARIADB + ", 500", MYSQL + ", 750"})
+    void when_the_master_hangs_then_it_is_replaced_before_its_replicas_time_out(String version, int phaseMillis) {
         start(Setup.semiSync(version, 3));
+        sim.run(phaseMillis);
         db2.setNetTimeout(10);
         last.setNetTimeout(10);
 

@@ -1,0 +1,213 @@
+package io.heliograph.daemon.ha.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Report;
+import io.heliograph.daemon.ha.sim.SimServer;
+import io.heliograph.daemon.ha.sim.SimServers;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A leader whose masters all die at once. Each of its barriers and locked reads takes a tick; all nodes see what it sees. */
+@Tag("ha")
+class MassFailoverTest {
+
+    private static final int CLUSTERS = 320;
+
+    private final VirtualNode node = new VirtualNode(Duration.ZERO, Monitoring.Kind.MYSQL);
+    private final Map<HostPort, SimServers> serversAt = new HashMap<>();
+    private final Map<String, SimServer> masters = new LinkedHashMap<>();
+
+    /** The highest number of clusters that had no writable master in the middle of their failover. */
+    private long mostRunning;
+
+    @BeforeEach
+    void protectAll() {
+        node.environment = this::answerAtOnce;
+        node.setLeader(true);
+        for (int i = 0; i < CLUSTERS; i++) {
+            SimServers servers = new SimServers();
+            List<HostPort> addresses = new ArrayList<>();
+            for (String role : List.of("m", "r", "s")) {
+                HostPort address = new HostPort(role + i, 3306);
+                addresses.add(address);
+                servers.add(address, SimServer.NEWER_MYSQL);
+                serversAt.put(address, servers);
+            }
+            masters.put("c" + i, servers.get(addresses.get(0)));
+            servers.replicateFrom(servers.get(addresses.get(0)), 1);
+            node.add("c" + i, Monitoring.Kind.MYSQL, addresses);
+            node.setPolicy(
+                    "c" + i, FailoverPolicy.lossless(new SemiSync(addresses, 1, SimServers.DAY_MILLIS), List.of()));
+        }
+        runUntil(this::areAllProtected, Duration.ofSeconds(60));
+        runFor(Duration.ofSeconds(10));
+    }
+
+    private SimServer server(HostPort address) {
+        return serversAt.get(address).get(address);
+    }
+
+    private Outcome<ServerStatus> status(HostPort address) {
+        return server(address).isRunning() ? Outcome.ok(server(address).probe()) : Outcome.refused();
+    }
+
+    private @Nullable Object answerAtOnce(Call<?> call) {
+        if (call instanceof Call.Probe probe) {
+            return status(probe.server());
+        } else if (call instanceof Call.Execute<?> execute) {
+            return serversAt.get(execute.server()).execute(server(execute.server()), execute.operation());
+        } else if (call instanceof Call.ReadDisabledEvents) {
+            return Outcome.ok(Set.of());
+        }
+        boolean takesATick =
+                call instanceof Call.Barrier || call instanceof Call.ReadLocked || call instanceof Call.AskPeers;
+        return takesATick ? null : Outcome.failed(Outcome.State.NOT_SENT, "not simulated");
+    }
+
+    private void tick() {
+        node.runFor(ProbeScheduler.TICK);
+        masters.values().forEach(master -> serversAt.get(master.address()).advance(ProbeScheduler.TICK.toMillis()));
+        for (var start : node.pending(Call.class)) {
+            Call<?> call = start.value().call();
+            if (call instanceof Call.AskPeers ask) {
+                Report own = node.ask(new Query.OwnReport(ask.aliases()));
+                node.complete(start, Collections.nCopies(3, own));
+            } else {
+                node.complete(start, call instanceof Call.ReadLocked read ? status(read.server()) : true);
+            }
+        }
+        long running = node.state().clusters().all().stream()
+                .filter(RegisteredCluster::isChangingMaster)
+                .count();
+        mostRunning = Math.max(mostRunning, running);
+    }
+
+    private void runFor(Duration time) {
+        for (long i = time.dividedBy(ProbeScheduler.TICK); i > 0; i--) {
+            tick();
+        }
+    }
+
+    private void runUntil(BooleanSupplier condition, Duration limit) {
+        for (long i = limit.dividedBy(ProbeScheduler.TICK); !condition.getAsBoolean(); i--) {
+            assertThat(i).as("ticks left").isPositive();
+            tick();
+        }
+    }
+
+    private boolean areAllProtected() {
+        return node.state().clusters().all().stream()
+                .allMatch(cluster -> cluster.roles().isProtected() && !cluster.isReparenting());
+    }
+
+    private boolean isReplaced(String alias) {
+        HostPort master = node.cluster(alias).master().address();
+        return !master.equals(masters.get(alias).address()) && server(master).isWritable();
+    }
+
+    private long replaced() {
+        return masters.keySet().stream().filter(this::isReplaced).count();
+    }
+
+    private void killAllMasters() {
+        masters.values().forEach(master -> {
+            master.kill();
+            node.step(new Event.ConnectionLost(master.address()));
+        });
+    }
+
+    @Tag("ci")
+    @Test
+    void when_all_masters_die_then_few_failovers_run_at_a_time_and_all_clusters_are_protected_again() {
+        killAllMasters();
+
+        runUntil(() -> replaced() > CLUSTERS / 2, Duration.ofSeconds(15));
+        assertThat(node.state().clusters().all())
+                .as("the first clusters wait for their protection while others have no master")
+                .noneMatch(cluster -> cluster.reparentOrNull() != null
+                        && cluster.reparentOrNull().phase() == Reparent.Phase.DONE);
+        runUntil(() -> replaced() == CLUSTERS, Duration.ofSeconds(10));
+        assertThat(mostRunning).isBetween(2L, FailoverQueue.MAX_WORKING + 4L);
+
+        runUntil(this::areAllProtected, Duration.ofSeconds(60));
+        runUntil(
+                () -> masters.keySet().stream()
+                        .allMatch(alias -> node.status(alias).orElseThrow().has(Condition.DEAD_REPLICA)),
+                Duration.ofSeconds(30));
+    }
+
+    @Test
+    void when_the_leader_changes_and_a_cluster_is_paused_while_failovers_wait_then_all_others_fail_over() {
+        killAllMasters();
+        runUntil(() -> replaced() > 10, Duration.ofSeconds(15));
+        String waiting = masters.keySet().stream()
+                .filter(alias -> node.cluster(alias).reparentOrNull() == null)
+                .findFirst()
+                .orElseThrow();
+
+        node.apply(new Command.Pause(waiting, null, node.millis() + 600_000, node.millis(), ""));
+        runFor(Duration.ofSeconds(1));
+        node.setLeader(false);
+        runFor(Duration.ofSeconds(1));
+        node.setLeader(true);
+
+        runUntil(() -> replaced() == CLUSTERS - 1, Duration.ofSeconds(30));
+        runFor(Duration.ofSeconds(5));
+        assertThat(node.cluster(waiting).reparentOrNull()).isNull();
+    }
+
+    @Test
+    void when_the_masters_return_while_their_failovers_wait_then_they_are_not_replaced() {
+        killAllMasters();
+        runUntil(() -> replaced() > 10, Duration.ofSeconds(15));
+        runFor(Duration.ofSeconds(1));
+        List<String> waiting = masters.keySet().stream()
+                .filter(alias -> node.cluster(alias).reparentOrNull() == null)
+                .toList();
+
+        for (String alias : waiting) {
+            masters.get(alias).restart(true);
+            masters.get(alias).setWritable();
+        }
+        runFor(Duration.ofSeconds(20));
+
+        assertThat(waiting).hasSizeGreaterThan(100).noneMatch(this::isReplaced);
+    }
+
+    @Test
+    void when_a_replaced_master_returns_writable_while_failovers_wait_then_it_is_fenced_before_they_end() {
+        killAllMasters();
+        runUntil(() -> replaced() > 0, Duration.ofSeconds(15));
+        SimServer old = masters.get(
+                masters.keySet().stream().filter(this::isReplaced).findFirst().orElseThrow());
+        runFor(Duration.ofMillis(500));
+
+        old.restart(true);
+        old.setWritable();
+
+        runUntil(() -> !old.isWritable(), Duration.ofSeconds(4));
+        assertThat(replaced()).isLessThan(CLUSTERS);
+    }
+}

@@ -516,6 +516,8 @@ public record Assessment(
                     : Optional.empty();
         }
         long acks = remaining.stream()
+                // what keeps a replica from a live master may also keep it from the next
+                .filter(server -> at(server).isConnected() || !at(master()).isReachable())
                 .filter(server -> cluster.policy().isAutomatic()
                         ? cluster.roles().has(server, RoleState.Flag.MEMBER)
                         : at(server).server().isSemiSyncReplica())

@@ -320,4 +320,18 @@ class SemiSyncScenarioTest extends Scenario {
 
         expectWrites(2_000);
     }
+
+    @Test
+    void when_the_other_member_cannot_reach_the_master_then_readiness_does_not_count_on_its_acks() {
+        start(Setup.semiSync(MARIADB, 3));
+
+        sim.network.cut(Network.host(last), Network.host(db1));
+
+        sim.expect(
+                "a warning",
+                15_000,
+                () -> sim.status().readiness() instanceof Readiness.Ready ready
+                        && ready.warnings().stream()
+                                .anyMatch(text -> text.contains("too few replicas would send ACKs")));
+    }
 }

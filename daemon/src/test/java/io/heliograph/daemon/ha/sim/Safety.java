@@ -397,8 +397,14 @@ final class Safety {
         List<Ack> lost =
                 acks.stream().filter(ack -> !next.has(ack.transaction())).toList();
         if (reparent.isFailover() && next != current() && current().address().equals(reparent.from())) {
+            // no probe can tell that a replica has skipped a write; the nodes warn of the duplicate id that causes this
             losses.onFailover(
-                    current(), reparent, lost.stream().map(Ack::transaction).toList());
+                    current(),
+                    reparent,
+                    lost.stream()
+                            .map(Ack::transaction)
+                            .filter(each -> !(hasReusedGtids && next.hasGtidOf(each)))
+                            .toList());
         }
         if (lost.isEmpty()) {
             return;

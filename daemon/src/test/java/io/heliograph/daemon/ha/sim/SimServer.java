@@ -352,6 +352,12 @@ public final class SimServer {
         return data.get(transaction.id());
     }
 
+    /** Whether its binary log has this transaction, or another one with the same GTID. */
+    boolean hasGtidOf(Transaction transaction) {
+        return binlog.stream()
+                .anyMatch(each -> each.origin() == transaction.origin() && each.number() == transaction.number());
+    }
+
     /** Whether the transaction is in its binary log or its relay log. */
     public boolean hasReceived(Transaction transaction) {
         return has(transaction) || relayLog.contains(transaction);

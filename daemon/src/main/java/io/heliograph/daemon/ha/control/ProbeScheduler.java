@@ -195,7 +195,8 @@ final class ProbeScheduler implements ClusterController.Probes {
          */
         boolean advanceTurn() {
             if (nextTurn == 0) {
-                long slot = registered.alias().hashCode() + (long) settings.node().hashCode() * turns / 3;
+                long slot =
+                        registered.alias().hashCode() + (long) settings.node().hashCode() * turns / 3;
                 nextTurn = ticks + Math.floorMod(slot - ticks, turns);
             }
             boolean isTurn = nextTurn <= ticks;

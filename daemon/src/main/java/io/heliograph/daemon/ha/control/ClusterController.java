@@ -157,6 +157,9 @@ final class ClusterController {
         /** The master's status when it was last writable. A restart turns semi-sync off. */
         private @Nullable ServerStatus lastWritable;
 
+        /** The master's process, if it has restarted without transactions that no promotable replica has; otherwise empty. After an abort, the operator decides. */
+        private String blockedRun = "";
+
         /** See {@link Candidates.Observations#excluded}. */
         private Set<HostPort> excluded = Set.of();
 
@@ -240,6 +243,9 @@ final class ClusterController {
                 tenure(cluster).refusing.observe(result, false);
                 tenure(cluster).portClosed.observe(result, false);
                 noteSelfFencing(cluster);
+            }
+            if (server.equals(cluster.master().address())) {
+                result.value().result().ifPresent(status -> noteBlockedRepromotion(cluster, status));
             }
             result.value().result().ifPresent(status -> reconciler
                     .memory()
@@ -678,7 +684,7 @@ final class ClusterController {
                             Step.Type.WRITES_STOPPED,
                             master + " was last seen writable"))
                     .toList();
-            return assessment.mayRepromoteMaster()
+            return assessment.mayRepromoteMaster() && !probe.server().run().equals(current.blockedRun)
                     ? Optional.of(automatic(
                                     cluster,
                                     view,
@@ -700,6 +706,18 @@ final class ClusterController {
                         loss.positions().isEmpty()
                                 ? List.of()
                                 : List.of(Execution.writesStopped(context.now(), master, loss))));
+    }
+
+    /** Without this, {@code abort} would be followed by the same failover, with the same blocker. */
+    private void noteBlockedRepromotion(RegisteredCluster cluster, ServerStatus master) {
+        Reparent reparent = cluster.reparentOrNull();
+        Reparent.Wait wait = reparent == null ? null : reparent.progress().waitingFor();
+        if (master.isWritable()) {
+            tenure(cluster).blockedRun = "";
+        } else if (reparent != null && cluster.isDemoting() && reparent.has(Fact.REPROMOTION)) {
+            boolean hasNoCandidate = wait != null && Blocker.of(wait).kind() == Blocker.Kind.NO_CANDIDATE;
+            tenure(cluster).blockedRun = hasNoCandidate ? master.run() : "";
+        }
     }
 
     /** For a master that has died while it was being made writable. The baseline stays, because the receivers may be stopped by now. */

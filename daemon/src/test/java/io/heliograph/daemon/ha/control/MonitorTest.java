@@ -406,6 +406,19 @@ class MonitorTest {
         assertThat(node.state().history().all()).hasSizeGreaterThan(150);
     }
 
+    @Test
+    void when_the_nodes_respond_slowly_then_a_round_compares_fewer_clusters() {
+        addChangedClusters(500);
+        rounds(2);
+        meanwhile = () -> node.nanos += Duration.ofMillis(700).toNanos();
+        rounds(5);
+        requests = 0;
+
+        rounds(1);
+
+        assertThat(requests).isBetween(1, 40);
+    }
+
     private boolean isBlank() {
         return node.state().isBlank(node.cluster("orders"));
     }

@@ -179,6 +179,30 @@ class MassFailoverTest {
     }
 
     @Test
+    void when_some_clusters_cannot_fail_over_then_they_hold_up_no_other_and_say_why() {
+        List<String> aliases = List.copyOf(masters.keySet());
+        List<String> withDeadReplica = aliases.subList(0, 40);
+        List<String> inMaintenance = aliases.subList(40, 80);
+        for (String alias : inMaintenance) {
+            node.apply(
+                    new Command.Pause(alias, masters.get(alias).address(), node.millis() + 600_000, node.millis(), ""));
+        }
+        runFor(Duration.ofSeconds(1));
+
+        withDeadReplica.forEach(alias ->
+                server(new HostPort("s" + aliases.indexOf(alias), 3306)).kill());
+        killAllMasters();
+
+        runUntil(() -> aliases.stream().skip(80).allMatch(this::isReplaced), Duration.ofSeconds(30));
+        runFor(Duration.ofSeconds(30));
+        assertThat(aliases.subList(0, 80)).noneMatch(this::isReplaced);
+        assertThat(withDeadReplica)
+                .allMatch(alias -> node.status(alias).orElseThrow().has(Condition.DEAD_MASTER));
+        assertThat(inMaintenance)
+                .allMatch(alias -> node.status(alias).orElseThrow().has(Condition.MASTER_IN_MAINTENANCE));
+    }
+
+    @Test
     void when_the_masters_return_while_their_failovers_wait_then_they_are_not_replaced() {
         killAllMasters();
         runUntil(() -> replaced() > 10, Duration.ofSeconds(15));

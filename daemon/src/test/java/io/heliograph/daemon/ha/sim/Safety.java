@@ -397,7 +397,7 @@ final class Safety {
         List<Ack> lost =
                 acks.stream().filter(ack -> !next.has(ack.transaction())).toList();
         if (reparent.isFailover() && next != current() && current().address().equals(reparent.from())) {
-            // no probe can tell that a replica has skipped a write; the nodes warn of the duplicate id that causes this
+            // no probe can tell that a replica has skipped a write; Warnings checks that the duplicate id is shown
             losses.onFailover(
                     current(),
                     reparent,

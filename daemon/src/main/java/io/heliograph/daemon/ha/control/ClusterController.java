@@ -117,10 +117,11 @@ final class ClusterController {
         boolean probeSoon(String alias);
 
         /**
-         * Whether a probe of the master has ended after this moment. If not, the cluster is probed in the next tick. Always true unless so many clusters are
-         * unstable that their masters are probed less often than every second.
+         * Probes the cluster in the next tick, unless a probe of its master has ended after this moment.
+         *
+         * @return true if no new probe is needed, as is always the case while masters are probed at least every second
          */
-        boolean requireProbeOfMaster(String alias, Moment after);
+        boolean refreshProbeOfMaster(String alias, Moment after);
 
         /** When the probe that is in flight to a server was sent; null for none. */
         @Nullable
@@ -157,7 +158,10 @@ final class ClusterController {
         /** The master's status when it was last writable. A restart turns semi-sync off. */
         private @Nullable ServerStatus lastWritable;
 
-        /** The master's process, if it has restarted without transactions that no promotable replica has; otherwise empty. After an abort, the operator decides. */
+        /**
+         * The process of a restarted master whose repromotion is blocked, because only a replica that cannot be promoted has its last transactions; otherwise
+         * empty. The leader begins no second repromotion of that process.
+         */
         private String blockedRun = "";
 
         /** See {@link Candidates.Observations#excluded}. */
@@ -391,18 +395,18 @@ final class ClusterController {
         }
         return master.isReachable()
                 || isReplacedMasterBack(cluster)
-                || context.failovers().request(alias, this::requireRecentEvidence);
+                || context.failovers().request(alias, this::refreshEvidence);
     }
 
-    /** Whether the last round, and the last probe of the dead master, are recent enough to begin its failover. An older probe is repeated. */
-    boolean requireRecentEvidence() {
+    /** Repeats the probe of the dead master if it is too old. Returns true if both it and the last round are recent enough to begin the failover. */
+    boolean refreshEvidence() {
         Tenure current = tenure;
         Moment deadSince = current == null ? null : current.deadStreak.since().orElse(null);
         if (current == null || deadSince == null) {
             return true; // no failover is due
         }
         Moment oldest = Collections.max(List.of(deadSince, context.moment().plus(PROBE_TTL.negated())));
-        return probes.requireProbeOfMaster(alias, oldest) && isFresh(current.lastRound, ROUND_TTL);
+        return probes.refreshProbeOfMaster(alias, oldest) && isFresh(current.lastRound, ROUND_TTL);
     }
 
     /** Whether applications lose nothing if other clusters go first: the master, and no other server, accepts writes, and no hook, lease or rebuild is due. */

@@ -199,10 +199,7 @@ public final class Controller {
             runDeadlines();
         }
         context.failovers()
-                .admit(
-                        context.moment(),
-                        this::requireRecentEvidence,
-                        alias -> control(alias, ClusterController::advance));
+                .admit(context.moment(), this::refreshEvidence, alias -> control(alias, ClusterController::advance));
         Moment next = earlier(monitor.advance(), clusters.isEmpty() ? null : tickAt);
         next = earlier(earlier(next, nextDeadline), hasStateChanged ? scanAt : null);
         if (next != null && !next.equals(wakeAt)) {
@@ -211,9 +208,9 @@ public final class Controller {
         }
     }
 
-    private boolean requireRecentEvidence(String alias) {
+    private boolean refreshEvidence(String alias) {
         Entry entry = clusters.get(alias);
-        return entry == null || entry.controller == null || entry.controller.requireRecentEvidence();
+        return entry == null || entry.controller == null || entry.controller.refreshEvidence();
     }
 
     private void runDeadlines() {

@@ -133,8 +133,8 @@ final class Monitor {
         private Moment changedAt = context.moment();
 
         private Moment comparedAt = context.moment().plus(WARNING_INTERVAL.negated());
-        /** When all servers last had a fresh probe, or else {@link #revisedAt}. */
-        private Moment probedAt = context.moment();
+        /** Since when each comparison has lacked a fresh probe of some server; null if the last one had them all. */
+        private @Nullable Moment incompleteSince = context.moment();
 
         private Streak masterDead = new Streak();
         /** The start of the last {@link #masterDead}; outlasts the blanking of the keys. */
@@ -264,7 +264,7 @@ final class Monitor {
         Progress progress = clusters.computeIfAbsent(cluster.alias(), unused -> new Progress(cluster));
         if (!cluster.revision().equals(progress.cluster.revision())) {
             progress.revisedAt = context.moment();
-            progress.probedAt = context.moment();
+            progress.incompleteSince = context.moment();
             progress.isOutdated = false;
             progress.restart();
         }
@@ -559,9 +559,8 @@ final class Monitor {
         }
         boolean isProbed =
                 view.servers().values().stream().noneMatch(each -> each.state() == ProbeResult.State.NOT_PROBED);
-        if (isProbed) {
-            progress.probedAt = context.moment();
-        }
+        Moment incompleteSince = Objects.requireNonNullElse(progress.incompleteSince, context.moment());
+        progress.incompleteSince = isProbed ? null : incompleteSince;
         if (isProbed || verdict.newMaster().isPresent() || !NEEDS_ALL_SERVERS.contains(verdict.condition())) {
             return verdict;
         }
@@ -571,7 +570,7 @@ final class Monitor {
             boolean wasCritical = progress.diagnosis.verdict().condition().severity() == Severity.CRITICAL;
             return wasCritical ? verdict : HEALTHY;
         }
-        return context.isWithin(MAX_SETTLING, progress.probedAt) ? HEALTHY : verdict;
+        return context.isWithin(MAX_SETTLING, incompleteSince) ? HEALTHY : verdict;
     }
 
     private static boolean isAboutToBeFenced(RegisteredCluster cluster, HostPort server, ClusterView view) {

@@ -33,7 +33,7 @@ final class Overload {
         return failedChecks >= FAILED_CHECKS;
     }
 
-    /** @param isAnyProbeLate whether a master has had no probe result for {@link #MAX_PROBE_GAP}; asked once a second */
+    /** @param isAnyProbeLate whether a master has had no probe result for {@link #MAX_PROBE_GAP}, or a replica's has expired; asked once a second */
     void tick(BooleanSupplier isAnyProbeLate) {
         if (!context.hasCome(checkAt)) {
             return;

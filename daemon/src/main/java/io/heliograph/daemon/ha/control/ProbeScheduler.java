@@ -303,7 +303,7 @@ final class ProbeScheduler implements ClusterController.Probes {
 
     /** Starts the probes that are due. */
     void tick() {
-        overload.tick(() -> clusters.values().stream().anyMatch(this::isProbeOfMasterLate));
+        overload.tick(() -> clusters.values().stream().anyMatch(this::hasLateProbe));
         inFlight.forEach(this::noteIfSlow);
         int free = MAX_IN_FLIGHT - awaitedProbes();
         if (free <= 0) {
@@ -372,7 +372,7 @@ final class ProbeScheduler implements ClusterController.Probes {
     }
 
     @Override
-    public boolean requireProbeOfMaster(String alias, Moment after) {
+    public boolean refreshProbeOfMaster(String alias, Moment after) {
         Cluster cluster = clusters.get(alias);
         Target master =
                 cluster == null ? null : targets.get(cluster.registered.master().address());
@@ -407,13 +407,22 @@ final class ProbeScheduler implements ClusterController.Probes {
                 : MASTER_INTERVAL;
     }
 
-    private boolean isProbeOfMasterLate(Cluster cluster) {
-        Target master = targets.get(cluster.registered.master().address());
+    private boolean hasLateProbe(Cluster cluster) {
         Duration gap = !cluster.isStable() && isThrottled(cluster) ? ClusterView.FRESH : Overload.MAX_PROBE_GAP;
-        return master != null
-                && master.clusters.contains(cluster)
-                && !context.isWithin(gap, cluster.publishedAt)
-                && (master.concludedAt == null || !context.isWithin(gap, master.concludedAt));
+        for (Target target : cluster.servers) {
+            boolean isLate = target.address.equals(cluster.registered.master().address())
+                    ? hasNoResultWithin(gap, target.concludedAt, cluster)
+                    : hasNoResultWithin(ClusterView.FRESH, target.last == null ? null : target.last.at(), cluster);
+            if (isLate) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean hasNoResultWithin(Duration gap, @Nullable Moment lastResult, Cluster cluster) {
+        return !context.isWithin(gap, cluster.publishedAt)
+                && (lastResult == null || !context.isWithin(gap, lastResult));
     }
 
     /** Number of probes in flight that are expected to complete soon. */

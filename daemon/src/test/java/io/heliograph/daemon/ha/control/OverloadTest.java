@@ -1,0 +1,89 @@
+package io.heliograph.daemon.ha.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Report;
+import io.heliograph.daemon.ha.sim.SimServer;
+import io.heliograph.daemon.ha.sim.SimServers;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** A busy node probes masters first, so the results of the replicas are the first to expire. All nodes see what the leader sees. */
+class OverloadTest {
+
+    private static final HostPort MASTER = new HostPort("db1", 3306);
+    private static final List<HostPort> SERVERS = List.of(MASTER, new HostPort("db2", 3306), new HostPort("db3", 3306));
+
+    private final VirtualNode node = new VirtualNode(Duration.ZERO, Monitoring.Kind.MYSQL);
+    private final SimServers servers = new SimServers();
+    private final Set<Condition> shown = EnumSet.noneOf(Condition.class);
+
+    /** Returns null to leave the probe in flight. */
+    private Function<HostPort, @Nullable Outcome<ServerStatus>> probeOfReplica = this::probe;
+
+    @BeforeEach
+    void monitorHealthyCluster() {
+        SERVERS.forEach(address -> servers.add(address, SimServer.NEWER_MYSQL));
+        servers.replicateFrom(servers.get(MASTER), 1);
+        node.environment = call -> call instanceof Call.Probe probe
+                ? probe.server().equals(MASTER) ? probe(MASTER) : probeOfReplica.apply(probe.server())
+                : null;
+        node.setLeader(true);
+        node.add("orders", Monitoring.Kind.MYSQL, SERVERS);
+        runFor(Duration.ofSeconds(15));
+        assertThat(shown).isEmpty();
+    }
+
+    private Outcome<ServerStatus> probe(HostPort server) {
+        return Outcome.ok(servers.get(server).probe());
+    }
+
+    private void runFor(Duration time) {
+        for (long i = time.dividedBy(ProbeScheduler.TICK); i > 0; i--) {
+            node.runFor(ProbeScheduler.TICK);
+            servers.advance(ProbeScheduler.TICK.toMillis());
+            for (var start : node.pending(Call.AskPeers.class)) {
+                Report own = node.ask(
+                        new Query.OwnReport(((Call.AskPeers) start.value().call()).aliases()));
+                node.complete(start, Collections.nCopies(3, own));
+            }
+            node.status("orders").ifPresent(status -> status.conditions().forEach(each -> shown.add(each.kind())));
+        }
+    }
+
+    private boolean isOverloaded() {
+        return node.ask(new Query.OwnReport(Set.of())).isOverloaded();
+    }
+
+    @Test
+    void when_only_the_probes_of_replicas_are_late_then_the_node_has_a_condition_and_the_cluster_has_none() {
+        probeOfReplica = server -> null;
+
+        runFor(Duration.ofMinutes(5));
+
+        assertThat(shown).isEmpty();
+        assertThat(isOverloaded()).isTrue();
+    }
+
+    @Test
+    void when_the_names_of_the_replicas_do_not_resolve_then_the_cluster_has_a_condition_and_the_node_has_none() {
+        probeOfReplica = server -> Outcome.failed(Outcome.State.NOT_SENT, "unknown host");
+
+        runFor(Duration.ofSeconds(25));
+
+        assertThat(shown).contains(Condition.NO_REPLICA);
+        assertThat(isOverloaded()).isFalse();
+    }
+}

@@ -120,7 +120,7 @@ public final class Bench implements AutoCloseable {
         }
         if (parts.contains("capacity")) {
             try (MonitoringBench bench = new MonitoringBench(report, most)) {
-                bench.apply(false);
+                report.add("first `heliograph apply` of " + most + " monitored clusters", bench.apply(false));
                 bench.measureCapacity();
             }
         }

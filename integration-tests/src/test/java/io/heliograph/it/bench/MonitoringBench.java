@@ -26,6 +26,9 @@ final class MonitoringBench implements AutoCloseable {
     /** How long a failover tool needs to notice a dead master. */
     private static final Duration PROMOTION = Duration.ofSeconds(2);
 
+    private static final int SOME_CLUSTERS_FAILED = 5;
+    private static final int MAX_APPLY_RUNS = 5;
+
     private static final Pattern CONDITION = Pattern.compile("Condition of (o\\d+) is (?!none)");
 
     private final Report report;
@@ -44,9 +47,9 @@ final class MonitoringBench implements AutoCloseable {
     }
 
     /**
-     * Registers the clusters with {@code heliograph apply}.
+     * Registers the clusters with {@code heliograph apply}. Repeats it for the clusters that have failed, as an operator would.
      *
-     * @return its duration, for the report
+     * @return its duration and the number of runs, for the report
      */
     String apply(boolean isAutomatic) throws IOException {
         progress("applying " + count + " clusters");
@@ -61,18 +64,20 @@ final class MonitoringBench implements AutoCloseable {
                 .collect(Collectors.joining());
         Path file = Files.writeString(Files.createTempFile("clusters", ".yaml"), "clusters:\n" + clusters);
         long started = System.nanoTime();
-        CliResult result = Distribution.cli(
-                List.of(
-                        "apply",
-                        "--file=" + file,
-                        "--endpoint=" + bench.leader().httpUri()),
-                Bench.TIMEOUT);
+        List<String> command = List.of(
+                "apply", "--file=" + file, "--endpoint=" + bench.leader().httpUri());
+        int runs = 0;
+        CliResult result;
+        do {
+            result = Distribution.cli(command, Bench.TIMEOUT);
+            runs++;
+        } while (result.exitCode() == SOME_CLUSTERS_FAILED && runs < MAX_APPLY_RUNS);
         double seconds = seconds(started);
         Files.delete(file);
         if (result.exitCode() != 0) {
             throw new IllegalStateException("apply has failed: " + result.stderr());
         }
-        return Report.format(seconds);
+        return Report.format(seconds) + (runs > 1 ? ", in " + runs + " runs" : "");
     }
 
     void measureCpu() throws Exception {

@@ -21,8 +21,8 @@ import io.heliograph.daemon.delivery.NewerMasters;
 import io.heliograph.daemon.delivery.StoreEpochs;
 import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
-import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.HttpApi;
 import io.heliograph.daemon.http.server.ApiServer;
 import io.heliograph.daemon.http.server.AuditLog;
@@ -185,11 +185,11 @@ public final class Daemon implements AutoCloseable {
         AtomicReference<DatabaseLogins> current = new AtomicReference<>(openLogins(databases, named));
         Supplier<DatabaseLogins> logins = () -> Objects.requireNonNull(current.get());
 
-        Topology topology = parts.add(new Topology(
+        LiveController controller = parts.add(new LiveController(
                 log,
                 machine,
                 writes,
-                new Topology.Settings(
+                new LiveController.Settings(
                         Objects.requireNonNullElse(
                                 configuration.node().dataCentre(),
                                 configuration.node().id()),
@@ -215,27 +215,27 @@ public final class Daemon implements AutoCloseable {
                 delivery,
                 deliveryCheck,
                 delivery::isOpen,
-                () -> warnings(newer, check, notifier, writes, topology));
-        registerMetrics(node, topology, metrics);
+                () -> warnings(newer, check, notifier, writes, controller));
+        registerMetrics(node, controller, metrics);
         metrics.watchRejectedLogins(authenticator::rejectedLogins);
         Reload reload = new FileReload(loader, configuration, stores, snapshots::delay, logging::apply, next -> {
             DatabaseLogins opened = new DatabaseLogins(next, named);
             return () -> {
                 if (!current.getAndSet(opened).kinds().equals(opened.kinds())) {
-                    topology.onLoginsChanged();
+                    controller.onLoginsChanged();
                 }
             };
         });
         sighup.attach(() -> reloadOnSignal(reload));
-        StatusApi status = HttpApi.serve(server, node, epochs, writes, metrics, reload, topology, tokens);
+        StatusApi status = HttpApi.serve(server, node, epochs, writes, metrics, reload, controller, tokens);
 
         delivery.setQuorumCheck(
                 () -> log.status().lastContact(),
                 () -> log.barrier(configuration.http().requestTimeout()),
                 configuration.kv().masterPrefix());
         delivery.start();
-        topology.start();
-        parts.add(PeriodicTask.start("delivery-check", DeliveryCheck.PAUSE, topology::undeliverable));
+        controller.start();
+        parts.add(PeriodicTask.start("delivery-check", DeliveryCheck.PAUSE, controller::undeliverable));
         startTasks(node, writes, parts);
         parts.add(new PeriodicTask(
                         "newer-masters",
@@ -243,7 +243,7 @@ public final class Daemon implements AutoCloseable {
                         () -> newer.round(keep -> writes.commit(keep, Runnable::run))))
                 .start();
         if (!receivers.isEmpty()) {
-            startNotifier(notifier, new Problems(log, topology::conditions, status::problemsOfNodes), writes, parts);
+            startNotifier(notifier, new Problems(log, controller::conditions, status::problemsOfNodes), writes, parts);
         }
         parts.add(new StartupCatchUp(log, delivery::open)).start();
         LOG.info(
@@ -395,27 +395,27 @@ public final class Daemon implements AutoCloseable {
     }
 
     private static List<NodeWarning> warnings(
-            NewerMasters newer, SelfCheck check, Notifier notifier, WriteService writes, Topology topology) {
+            NewerMasters newer, SelfCheck check, Notifier notifier, WriteService writes, LiveController controller) {
         Optional<NodeWarning> dns =
                 writes.addressWarning().map(reason -> new NodeWarning(NodeWarning.Kind.DNS_MISMATCH, reason, ""));
         return Stream.of(
                         newer.warnings().stream(),
                         check.warnings().stream(),
                         Stream.of(new NodeWarning(NodeWarning.Kind.PROBES_LATE, ConditionText.PROBES_LATE, ""))
-                                .filter(warning -> topology.isOverloaded()),
+                                .filter(warning -> controller.isOverloaded()),
                         notifier.warnings().stream(),
                         dns.stream())
                 .flatMap(each -> each)
                 .toList();
     }
 
-    private static void registerMetrics(LocalNode node, Topology topology, Metrics metrics) {
-        metrics.watchTopology(topology::statuses, alias -> node.state()
+    private static void registerMetrics(LocalNode node, LiveController controller, Metrics metrics) {
+        metrics.watchTopology(controller::statuses, alias -> node.state()
                 .clusters()
                 .get(alias)
                 .filter(cluster -> cluster.policy().isAutomatic())
                 .isPresent());
-        metrics.watchLags(() -> topology.lags(topology.statuses().keySet()));
+        metrics.watchLags(() -> controller.lags(controller.statuses().keySet()));
         metrics.watchRaft(node.log()::status);
         metrics.watchStores(node.delivery()::status);
         metrics.watchHistory(

@@ -127,7 +127,7 @@ public final class BinaryFormat {
         out.writeInt(known.size());
         for (KnownServer each : known) {
             writeHostPort(out, each.server());
-            writeString(out, each.run());
+            writeString(out, each.runId());
             out.writeInt(each.starts());
             out.writeInt(each.timeline());
             writeString(out, each.position());
@@ -152,7 +152,7 @@ public final class BinaryFormat {
         if (monitoring != null) {
             writeHostPorts(out, monitoring.servers());
             writePlacement(out, monitoring.placement());
-            writeHostPorts(out, monitoring.eligible());
+            writeHostPorts(out, monitoring.lastReplicas());
             writeKnown(out, monitoring.known());
             writeRoleState(out, monitoring.roles());
         }
@@ -243,7 +243,7 @@ public final class BinaryFormat {
         writeHostPorts(out, servers);
         for (HostPort server : servers) {
             RoleState.Server entry = state.of(server);
-            writeString(out, entry.run());
+            writeString(out, entry.runId());
             writeList(out, entry.flags(), (unused, flag) -> out.writeByte(flag.wireId()));
             writeHostPorts(out, entry.formerSources());
             writeString(out, entry.fencedGtids());
@@ -320,7 +320,7 @@ public final class BinaryFormat {
     private static void writeErasure(DataOutputStream out, Rebuild.Erasure erasure) throws IOException {
         out.writeLong(erasure.term());
         writeHostPort(out, erasure.master());
-        writeString(out, erasure.run());
+        writeString(out, erasure.runId());
         writeString(out, erasure.gtids());
         writeString(out, erasure.previousClone());
         out.writeBoolean(erasure.wasIncomplete());

@@ -10,15 +10,15 @@ import java.util.List;
  * @param kind selects the protocol of the probes
  * @param servers the master and its replicas; 2 to {@value #MAX_SERVERS}, sorted
  * @param placement their data centres, and which ones to prefer
- * @param eligible servers whose promotion by another tool is accepted, because they replicated from the master when it was last
+ * @param lastReplicas servers whose promotion by another tool is accepted, because they replicated from the master when it was last
  *     healthy; sorted
- * @param known identity and position of the master and the eligible servers; sorted
+ * @param known identity and position of the master and the last replicas; sorted
  */
 public record Monitoring(
         Kind kind,
         List<HostPort> servers,
         Placement placement,
-        List<HostPort> eligible,
+        List<HostPort> lastReplicas,
         List<KnownServer> known,
         RoleState roles) {
 
@@ -46,7 +46,7 @@ public record Monitoring(
      */
     public Monitoring {
         servers = sorted(servers);
-        eligible = sorted(eligible);
+        lastReplicas = sorted(lastReplicas);
         known = known.stream()
                 .sorted(Comparator.comparing(each -> each.server().toString()))
                 .toList();
@@ -56,12 +56,12 @@ public record Monitoring(
         }
     }
 
-    public Monitoring(Kind kind, List<HostPort> servers, List<HostPort> eligible, List<KnownServer> known) {
-        this(kind, servers, Placement.NONE, eligible, known, RoleState.NONE);
+    public Monitoring(Kind kind, List<HostPort> servers, List<HostPort> lastReplicas, List<KnownServer> known) {
+        this(kind, servers, Placement.NONE, lastReplicas, known, RoleState.NONE);
     }
 
-    public Monitoring(Kind kind, List<HostPort> servers, List<HostPort> eligible) {
-        this(kind, servers, eligible, List.of());
+    public Monitoring(Kind kind, List<HostPort> servers, List<HostPort> lastReplicas) {
+        this(kind, servers, lastReplicas, List.of());
     }
 
     /** Sorts and removes duplicates, so that every node encodes the same bytes. */
@@ -74,16 +74,16 @@ public record Monitoring(
                         .toList();
     }
 
-    public Monitoring withKnown(List<HostPort> nextEligible, List<KnownServer> nextKnown) {
-        return new Monitoring(kind, servers, placement, nextEligible, nextKnown, roles);
+    public Monitoring withKnown(List<HostPort> nextLastReplicas, List<KnownServer> nextKnown) {
+        return new Monitoring(kind, servers, placement, nextLastReplicas, nextKnown, roles);
     }
 
     public Monitoring withRoles(RoleState next) {
-        return new Monitoring(kind, servers, placement, eligible, known, next);
+        return new Monitoring(kind, servers, placement, lastReplicas, known, next);
     }
 
-    /** Drops the eligible servers and all identities, which belong to the previous master. */
-    public Monitoring withoutEligible() {
+    /** Drops the last replicas and all identities, which belong to the previous master. */
+    public Monitoring withoutLastReplicas() {
         return withKnown(List.of(), List.of());
     }
 }

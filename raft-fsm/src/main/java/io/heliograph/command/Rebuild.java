@@ -95,13 +95,13 @@ public record Rebuild(
      *
      * @param term only the leader of this Raft term may use it
      * @param master the master that the server was compared with
-     * @param run the {@link KnownServer#run} of the server's process; empty if none was running
+     * @param runId the {@link KnownServer#runId} of the server's process; empty if none was running
      * @param gtids every transaction that the server may have, including those in its relay log
      * @param previousClone identifies the last clone into the server, so that it is not taken for this one; empty for none
      * @param wasIncomplete whether an earlier attempt had set {@link RoleState.Flag#INCOMPLETE}
      */
     public record Erasure(
-            long term, HostPort master, String run, String gtids, String previousClone, boolean wasIncomplete) {}
+            long term, HostPort master, String runId, String gtids, String previousClone, boolean wasIncomplete) {}
 
     /** @param totalBytes an estimate; 0 if unknown */
     public record Progress(long bytes, long totalBytes) {

@@ -103,7 +103,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
     }
 
     /**
-     * @param run the {@link KnownServer#run} of the process that the flags are about; empty if unknown
+     * @param runId the {@link KnownServer#runId} of the process that the flags are about; empty if unknown
      * @param formerSources earlier masters to which it may still send ACKs, because it has not been repointed; sorted. It is a member again
      *     if one of them is promoted
      * @param fencedGtids with {@link Flag#NO_ACKNOWLEDGED_LOSS}, its GTID set when a leader first saw it read-only; empty before that
@@ -112,7 +112,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
      * @param rebuild the running or last one; null for none
      */
     public record Server(
-            String run,
+            String runId,
             Set<Flag> flags,
             List<HostPort> formerSources,
             String fencedGtids,
@@ -256,7 +256,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                 ? with(
                         server,
                         new Server(
-                                before.run(),
+                                before.runId(),
                                 next,
                                 before.formerSources(),
                                 before.fencedGtids(),
@@ -265,33 +265,35 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                 : this;
     }
 
-    public RoleState withRun(HostPort server, String run) {
+    public RoleState withRunId(HostPort server, String runId) {
         Server old = of(server);
         return with(
                 server,
-                new Server(run, old.flags, old.formerSources, old.fencedGtids, old.ambiguousGtids, old.rebuild));
+                new Server(runId, old.flags, old.formerSources, old.fencedGtids, old.ambiguousGtids, old.rebuild));
     }
 
     public RoleState withFormerSources(HostPort server, List<HostPort> sources) {
         Server old = of(server);
-        return with(server, new Server(old.run, old.flags, sources, old.fencedGtids, old.ambiguousGtids, old.rebuild));
+        return with(
+                server, new Server(old.runId, old.flags, sources, old.fencedGtids, old.ambiguousGtids, old.rebuild));
     }
 
     public RoleState withFencedGtids(HostPort server, String gtids) {
         Server old = of(server);
-        return with(server, new Server(old.run, old.flags, old.formerSources, gtids, old.ambiguousGtids, old.rebuild));
+        return with(
+                server, new Server(old.runId, old.flags, old.formerSources, gtids, old.ambiguousGtids, old.rebuild));
     }
 
     public RoleState withAmbiguousGtids(HostPort server, String gtids) {
         Server old = of(server);
-        return with(server, new Server(old.run, old.flags, old.formerSources, old.fencedGtids, gtids, old.rebuild));
+        return with(server, new Server(old.runId, old.flags, old.formerSources, old.fencedGtids, gtids, old.rebuild));
     }
 
     public RoleState withRebuild(HostPort server, @Nullable Rebuild rebuild) {
         Server old = of(server);
         return with(
                 server,
-                new Server(old.run, old.flags, old.formerSources, old.fencedGtids, old.ambiguousGtids, rebuild));
+                new Server(old.runId, old.flags, old.formerSources, old.fencedGtids, old.ambiguousGtids, rebuild));
     }
 
     /** Begins a rebuild. It continues the timeline of one that did not complete, which names the saved transactions. */
@@ -363,7 +365,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         RoleState next = forEach((state, server) -> state.without(
                         server, Flag.MEMBER, Flag.UNVERIFIED, Flag.STARTS_WITH_ACKS, Flag.DECLARED_STOPPED)
                 .withFormerSources(server, List.of())
-                .withRun(server, has(server, Flag.REPLACED) ? of(server).run() : ""));
+                .withRunId(server, has(server, Flag.REPLACED) ? of(server).runId() : ""));
         for (HostPort server : replicas) {
             next = next.set(server, !has(server, Flag.INCOMPLETE), Flag.MEMBER, Flag.UNVERIFIED);
         }

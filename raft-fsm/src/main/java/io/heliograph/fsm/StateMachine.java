@@ -416,7 +416,7 @@ public final class StateMachine {
                 servers,
                 settings.placement(),
                 before.stream()
-                        .flatMap(each -> each.eligible().stream())
+                        .flatMap(each -> each.lastReplicas().stream())
                         .filter(servers::contains)
                         .toList(),
                 before.stream()
@@ -490,7 +490,7 @@ public final class StateMachine {
         Done published =
                 publishNewMaster(now, index, set, known, continued(known, set), MasterChange.Kind.DETECTED, "");
         RegisteredCluster next = now.clusters().get(set.alias()).orElseThrow();
-        now.clusters().put(next.withMonitoring(next.monitoring().orElseThrow().withoutEligible()));
+        now.clusters().put(next.withMonitoring(next.monitoring().orElseThrow().withoutLastReplicas()));
         return published;
     }
 
@@ -764,7 +764,7 @@ public final class StateMachine {
         Monitoring monitoring = cluster.monitoring().orElseThrow();
         List<HostPort> erased = cluster.roles().restartingWithCopy();
         return cluster.withMonitoring(monitoring.withKnown(
-                monitoring.eligible().stream()
+                monitoring.lastReplicas().stream()
                         .filter(server -> !erased.contains(server))
                         .toList(),
                 monitoring.known().stream()
@@ -878,7 +878,8 @@ public final class StateMachine {
             List<KnownServer> others = monitoring.known().stream()
                     .filter(each -> !each.server().equals(server))
                     .toList();
-            RegisteredCluster accepted = cluster.withMonitoring(monitoring.withKnown(monitoring.eligible(), others));
+            RegisteredCluster accepted =
+                    cluster.withMonitoring(monitoring.withKnown(monitoring.lastReplicas(), others));
             RoleState roles = cluster.roles()
                     .without(server, Flag.MAY_HAVE_DIVERGED, Flag.INCOMPLETE)
                     .withAmbiguousGtids(server, "");
@@ -975,7 +976,7 @@ public final class StateMachine {
                         known.map(RegisteredCluster::generation).orElse(0L)),
                 // no server is eligible until the nodes have seen it replicate from the new master
                 known.flatMap(RegisteredCluster::monitoring)
-                        .map(monitoring -> isChange ? monitoring.withoutEligible() : monitoring)
+                        .map(monitoring -> isChange ? monitoring.withoutLastReplicas() : monitoring)
                         .orElse(null),
                 known.map(RegisteredCluster::policy).orElse(FailoverPolicy.NONE),
                 reparent,

@@ -103,7 +103,7 @@ class StateMachineConfigurationTest {
                                 .get("orders")
                                 .orElseThrow()
                                 .roles()
-                                .withRun(DB1, "run")),
+                                .withRunId(DB1, "run")),
                 new Command.RecordNotified(1),
                 Machine.submit(Machine.aliased("orders", "db1:3306", "10.0.0.2")),
                 Machine.put("feature/x", "on"))) {

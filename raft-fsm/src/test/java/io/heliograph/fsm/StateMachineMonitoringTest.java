@@ -83,7 +83,7 @@ class StateMachineMonitoringTest {
         KnownServer replica = new KnownServer(DB2, "2", 1, 0, "0-1:1-8");
         m.done(new Command.SetKnown("orders", revision(), List.of(replica, master)));
         assertThat(cluster().monitoring().orElseThrow().known()).containsExactly(master, replica);
-        assertThat(cluster().monitoring().orElseThrow().eligible()).containsExactly(DB2);
+        assertThat(cluster().monitoring().orElseThrow().lastReplicas()).containsExactly(DB2);
         m.done(m.configure("orders", new ClusterSettings(Monitoring.Kind.MYSQL, List.of(DB1, DB2))));
         m.done(new Command.Acknowledge("orders", null));
         assertThat(cluster().monitoring().orElseThrow().known()).containsExactly(master, replica);
@@ -99,12 +99,12 @@ class StateMachineMonitoringTest {
     void when_a_promotion_is_detected_then_it_is_published_once_and_no_server_is_eligible_yet() {
         long before = revision();
         assertThat(cluster().monitoring().orElseThrow().servers()).containsExactly(DB1, DB2, DB3);
-        assertThat(cluster().monitoring().orElseThrow().eligible()).containsExactly(DB2, DB3);
+        assertThat(cluster().monitoring().orElseThrow().lastReplicas()).containsExactly(DB2, DB3);
 
         assertThat(m.done(detected("db2:3306", before)).changed()).isTrue();
 
         assertThat(cluster().master().address()).isEqualTo(DB2);
-        assertThat(cluster().monitoring().orElseThrow().eligible()).isEmpty();
+        assertThat(cluster().monitoring().orElseThrow().lastReplicas()).isEmpty();
         assertThat(m.done(detected("db1:3306", before)).changed())
                 .as("decided before the last change")
                 .isFalse();
@@ -118,7 +118,7 @@ class StateMachineMonitoringTest {
         m.done(Machine.publish("orders", "db1:3306"));
         assertThat(m.done(detected("db3:3306", before)).changed()).isFalse();
         assertThat(cluster().master().address()).isEqualTo(DB1);
-        assertThat(cluster().monitoring().orElseThrow().eligible())
+        assertThat(cluster().monitoring().orElseThrow().lastReplicas())
                 .as("its replicas are not known yet")
                 .isEmpty();
     }
@@ -134,7 +134,7 @@ class StateMachineMonitoringTest {
                         .orElseThrow()
                         .monitoring()
                         .orElseThrow()
-                        .eligible())
+                        .lastReplicas())
                 .containsExactly(DB2, DB3);
     }
 
@@ -160,7 +160,7 @@ class StateMachineMonitoringTest {
                 .isFalse();
         assertThat(m.done(Machine.publish("orders", "db1:3306")).changed()).isTrue();
         assertThat(values()).startsWith("db1:3306", "db1", "3306");
-        assertThat(cluster().monitoring().orElseThrow().eligible()).containsExactly(DB2, DB3);
+        assertThat(cluster().monitoring().orElseThrow().lastReplicas()).containsExactly(DB2, DB3);
         assertThat(m.machine.state().history().all()).as("the same master").isEmpty();
 
         blank();

@@ -383,7 +383,7 @@ class StateMachineReparentTest {
     void when_the_role_state_has_changed_since_a_promotion_was_decided_then_nothing_is_published() {
         begin(true);
         PromoteMaster outdated = promotion(reparent().id(), "db2:3306", false);
-        setRoles(cluster().roles().withRun(DB2, "run"));
+        setRoles(cluster().roles().withRunId(DB2, "run"));
 
         assertThat(m.done(outdated).changed()).isFalse();
     }

@@ -3,13 +3,13 @@ package io.heliograph.daemon.db;
 /**
  * What a rebuild must know about its recipient or donor, and no {@link ServerStatus} shows.
  *
- * @param run the {@link ServerStatus#run} of the process that was asked
+ * @param runId the {@link ServerStatus#runId} of the process that was asked
  * @param isEmpty whether it is proven to have no data of applications
  * @param missingAsRecipient what this node's admin user lacks for a clone into this server
  * @param missingAsDonor what the replication user lacks for a clone from this server; none if that cannot be seen
  */
 public record CopyFacts(
-        String run,
+        String runId,
         boolean isEmpty,
         boolean hasClonePlugin,
         MissingPrivileges missingAsRecipient,

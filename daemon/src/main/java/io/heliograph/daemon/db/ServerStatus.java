@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id {@code server_uuid} of MySQL, {@code server_id} of MariaDB, or {@code system_identifier} of PostgreSQL, which all servers of a
  *     cluster share; empty if unknown. MariaDB's is unique only within one replication topology
- * @param run identifies the server process: its start time by the server's clock, compared only for equality; empty if unknown
+ * @param runId identifies the server process: its start time by the server's clock, compared only for equality; empty if unknown
  * @param starts sequence number of MariaDB's current binary log file, which increases with every restart on the same data; 0 if unknown
  * @param timeline PostgreSQL's timeline ID, which increases with each promotion; 0 for other databases
  * @param position {@code gtid_executed} of MySQL, {@code gtid_current_pos} of MariaDB, or the WAL position of PostgreSQL
@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 @JsonAutoDetect(isGetterVisibility = JsonAutoDetect.Visibility.NONE)
 public record ServerStatus(
         String id,
-        String run,
+        String runId,
         int starts,
         int timeline,
         GtidSet position,
@@ -199,19 +199,20 @@ public record ServerStatus(
     }
 
     /** A status with identity and GTID sets only. */
-    public static ServerStatus of(String id, String run, int starts, int timeline, GtidSet position, GtidSet history) {
+    public static ServerStatus of(
+            String id, String runId, int starts, int timeline, GtidSet position, GtidSet history) {
         return new ServerStatus(
-                id, run, starts, timeline, position, history, "", -1, false, List.of(), List.of(), List.of(), List.of(),
-                null, Map.of());
+                id, runId, starts, timeline, position, history, "", -1, false, List.of(), List.of(), List.of(),
+                List.of(), null, Map.of());
     }
 
-    public static ServerStatus of(String id, String run, GtidSet position) {
-        return of(id, run, 0, 0, position, GtidSet.NONE);
+    public static ServerStatus of(String id, String runId, GtidSet position) {
+        return of(id, runId, 0, 0, position, GtidSet.NONE);
     }
 
     /** Keeps only the identity and the GTID sets. */
     public ServerStatus withoutRole() {
-        return of(id, run, starts, timeline, position, history);
+        return of(id, runId, starts, timeline, position, history);
     }
 
     public ServerStatus with(boolean writable, List<Source> from) {
@@ -244,7 +245,7 @@ public record ServerStatus(
             boolean writable, List<Source> from, List<String> warnings, @Nullable BlockedWrites clients) {
         return new ServerStatus(
                 id,
-                run,
+                runId,
                 starts,
                 timeline,
                 position,
@@ -313,7 +314,7 @@ public record ServerStatus(
 
     /** Whether both statuses come from the same server process. */
     public boolean isSameRun(ServerStatus other) {
-        return run.equals(other.run) && (id.isEmpty() || other.id.isEmpty() || id.equals(other.id));
+        return runId.equals(other.runId) && (id.isEmpty() || other.id.isEmpty() || id.equals(other.id));
     }
 
     /**
@@ -331,7 +332,7 @@ public record ServerStatus(
 
     /** Whether this is the same process as {@code before}, or a restarted one that has lost no transaction. */
     public boolean continues(ServerStatus before) {
-        return run.equals(before.run)
+        return runId.equals(before.runId)
                 || (executed().contains(before.position)
                         // MySQL without GTIDs has only its server_uuid
                         && (!before.position.isEmpty() || before.id.isEmpty() || before.id.equals(id))

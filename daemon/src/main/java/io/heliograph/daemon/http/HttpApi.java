@@ -3,7 +3,7 @@ package io.heliograph.daemon.http;
 import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.config.Reload;
 import io.heliograph.daemon.delivery.StoreEpochs;
-import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.orchestrator.OrchestratorClustersApi;
 import io.heliograph.daemon.http.orchestrator.OrchestratorInstancesApi;
 import io.heliograph.daemon.http.orchestrator.OrchestratorRaftApi;
@@ -63,39 +63,39 @@ public final class HttpApi {
             WriteService service,
             Metrics metrics,
             Reload reload,
-            Topology topology,
+            LiveController controller,
             KnownTokens tokens) {
         NodesApi nodes = new NodesApi(node);
         WriteHandler writes = new WriteHandler(node, server.threads());
         MembersApi members = new MembersApi(node, writes);
         EventsApi events = new EventsApi(node, nodes);
 
-        ClusterJson json = new ClusterJson(node, topology);
-        DryRuns dryRuns = new DryRuns(node, topology);
+        ClusterJson json = new ClusterJson(node, controller);
+        DryRuns dryRuns = new DryRuns(node, controller);
         Router router = new Router();
         nodes.addTo(router);
-        StatusApi status = new StatusApi(node, nodes, topology);
+        StatusApi status = new StatusApi(node, nodes, controller);
         status.addTo(router);
         new ClustersApi(
                         node,
                         service,
                         writes,
                         json,
-                        new PublishCheck(node, topology, service),
-                        new ClusterRename(node, service, topology))
+                        new PublishCheck(node, controller, service),
+                        new ClusterRename(node, service, controller))
                 .addTo(router);
         new EntriesApi(node, service, writes).addTo(router);
         new LeaderApi(node.log()).addTo(router);
         new SnapshotsApi(node).addTo(router);
-        SettingsApi settings = new SettingsApi(node, topology, service, writes, json, dryRuns);
+        SettingsApi settings = new SettingsApi(node, controller, service, writes, json, dryRuns);
         settings.addTo(router);
-        new DeclarationsApi(node, topology, service, writes, settings).addTo(router);
-        new TopologyApi(node, topology, service, writes).addTo(router);
-        new DoctorApi(node, topology).addTo(router);
+        new DeclarationsApi(node, controller, service, writes, settings).addTo(router);
+        new TopologyApi(node, controller, service, writes).addTo(router);
+        new DoctorApi(node, controller).addTo(router);
         new ReparentApi(node, service, writes, json).addTo(router);
-        new AbortApi(node, topology, service, writes, dryRuns).addTo(router);
-        new RejoinApi(node, topology, service, writes).addTo(router);
-        new RebuildApi(node, topology, service, writes).addTo(router);
+        new AbortApi(node, controller, service, writes, dryRuns).addTo(router);
+        new RejoinApi(node, controller, service, writes).addTo(router);
+        new RebuildApi(node, controller, service, writes).addTo(router);
         new NotifyApi(node.configuration().notifications()).addTo(router);
         new PausesApi(node, service, writes, json, dryRuns).addTo(router);
         new HistoryApi(node).addTo(router);
@@ -104,15 +104,15 @@ public final class HttpApi {
         new TokensApi(node, service, writes, tokens, InstantSource.system()).addTo(router);
         PendingApi pending = new PendingApi(node);
         pending.addTo(router);
-        new OverviewApi(node, nodes, pending, topology).addTo(router);
+        new OverviewApi(node, nodes, pending, controller).addTo(router);
         events.addTo(router);
-        new HealthApi(node, topology, metrics).addTo(router);
+        new HealthApi(node, controller, metrics).addTo(router);
         new ReloadApi(reload).addTo(router);
         new StaticFiles().addTo(router);
         new OrchestratorRaftApi(node, members).addTo(router);
         Router guarded = router.guardedBy(new ReadGuard(node));
-        new OrchestratorClustersApi(node, service, writes, topology).addTo(guarded);
-        new OrchestratorInstancesApi(node, topology).addTo(guarded);
+        new OrchestratorClustersApi(node, service, writes, controller).addTo(guarded);
+        new OrchestratorInstancesApi(node, controller).addTo(guarded);
 
         Runnable endWaits = () -> {
             writes.end();

@@ -27,8 +27,8 @@ import io.heliograph.daemon.fakes.FakeLog;
 import io.heliograph.daemon.fakes.FakeStore;
 import io.heliograph.daemon.fakes.StateMachineFixture;
 import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
-import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiServer;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -72,7 +72,7 @@ public final class TestNode implements AutoCloseable {
     public final WriteService masters;
     public final Client client;
     private final ApiServer server;
-    public final Topology topology;
+    public final LiveController controller;
     private final int port;
     private final AddressResolver resolver = FakeResolver.create();
     public volatile Tokens tokensFile = Tokens.NONE;
@@ -150,11 +150,11 @@ public final class TestNode implements AutoCloseable {
         metrics.watchStores(delivery::status);
         metrics.watchWaits(delivery::waits);
 
-        topology = new Topology(
+        controller = new LiveController(
                 log,
                 state.machine(),
                 masters,
-                new Topology.Settings(
+                new LiveController.Settings(
                         "dc1",
                         probe == null ? Map.of() : Map.of(Monitoring.Kind.MYSQL, probe),
                         () -> probe == null ? Set.of() : Set.of(Monitoring.Kind.MYSQL),
@@ -169,7 +169,7 @@ public final class TestNode implements AutoCloseable {
                 new NamedServers(state.machine()::state),
                 cluster -> List.of(),
                 deliveryCheck::problems);
-        HttpApi.serve(server, node, epochs, masters, metrics, () -> reload.run(), topology, tokens);
+        HttpApi.serve(server, node, epochs, masters, metrics, () -> reload.run(), controller, tokens);
         delivery.start();
     }
 
@@ -212,7 +212,7 @@ public final class TestNode implements AutoCloseable {
 
     public static TestNode monitoring(Map<Hook, Path> hooks) throws IOException {
         TestNode node = withLogin("dc1", Map.of("dc1", FreePorts.next()), hooks);
-        node.topology.start();
+        node.controller.start();
         return node;
     }
 
@@ -270,7 +270,7 @@ public final class TestNode implements AutoCloseable {
 
     @Override
     public void close() {
-        topology.close();
+        controller.close();
         log.close();
         server.close();
         delivery.close();

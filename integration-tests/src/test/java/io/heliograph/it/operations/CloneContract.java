@@ -115,12 +115,12 @@ abstract class CloneContract {
                 "change replication source to source_host = '127.0.0.1', source_port = 1, source_auto_position = 1; start replica sql_thread");
         ServerStatus seen = read();
         assertUntouched(run("1", seen, () -> true), CopyResult.Kind.OUTDATED, "restarted");
-        assertUntouched(run(seen.run(), seen, () -> false), CopyResult.Kind.OUTDATED, "leader");
+        assertUntouched(run(seen.runId(), seen, () -> false), CopyResult.Kind.OUTDATED, "leader");
 
-        CopyResult written = run(seen.run(), seen, () -> {
+        CopyResult written = run(seen.runId(), seen, () -> {
             assertThat(facts(recipient).lastClone().state()).isEqualTo(LastClone.State.RUNNING);
             if (onRecipient(SETTINGS).startsWith("0 OFF")) {
-                assertThat(run(seen.run(), seen, () -> true).message()).contains("another clone");
+                assertThat(run(seen.runId(), seen, () -> true).message()).contains("another clone");
                 onRecipient("insert into heliograph.errant values (1)");
             }
             return true;
@@ -128,17 +128,17 @@ abstract class CloneContract {
         assertUntouched(written, CopyResult.Kind.OUTDATED, "new transactions");
 
         onRecipient("set global read_only = 0");
-        assertThat(run(seen.run(), read(), () -> true).message()).contains("writable");
+        assertThat(run(seen.runId(), read(), () -> true).message()).contains("writable");
         assertThat(read().isWritable()).isTrue();
         onRecipient("set global super_read_only = 1");
 
         assertThat(facts(donor).missingAsDonor().names()).isEmpty();
         donor.run("revoke backup_admin on *.* from repl");
         assertThat(facts(donor).missingAsDonor().grant()).isEqualTo("grant backup_admin on *.* to 'repl'@'%'");
-        assertUntouched(run(seen.run(), read(), () -> true), CopyResult.Kind.REFUSED, "BACKUP_ADMIN");
+        assertUntouched(run(seen.runId(), read(), () -> true), CopyResult.Kind.REFUSED, "BACKUP_ADMIN");
 
         donor.run("grant backup_admin on *.* to repl", "set global character_set_server = latin1");
-        assertUntouched(run(seen.run(), read(), () -> true), CopyResult.Kind.REFUSED, "configure both servers alike");
+        assertUntouched(run(seen.runId(), read(), () -> true), CopyResult.Kind.REFUSED, "configure both servers alike");
     }
 
     private void assertUntouched(CopyResult result, CopyResult.Kind kind, String cause) {
@@ -232,7 +232,7 @@ abstract class CloneContract {
         AtomicInteger checks = new AtomicInteger();
         ServerStatus seen = read();
         CompletableFuture<CopyResult> result = CompletableFuture.supplyAsync(
-                () -> clone.run(seen.run(), seen.allTransactions(), () -> checks.incrementAndGet() > 0),
+                () -> clone.run(seen.runId(), seen.allTransactions(), () -> checks.incrementAndGet() > 0),
                 task -> new Thread(task, "clone").start());
         // between its two checks, a clone disconnects the clients, including any that is still logging in
         soon().until(() -> checks.get() == 2 || result.isDone());

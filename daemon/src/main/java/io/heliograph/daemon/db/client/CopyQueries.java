@@ -35,7 +35,7 @@ final class CopyQueries {
     private CopyQueries() {}
 
     static CopyFacts read(AdminSession admin, @Nullable ReplicationLogin replication) throws ServerError, IOException {
-        String run = admin.status().run();
+        String runId = admin.status().runId();
         ServerSession session = admin.session();
         boolean hasPlugin = hasClonePlugin(session);
         MissingPrivileges missing = hasPlugin
@@ -43,7 +43,7 @@ final class CopyQueries {
                 : MissingPrivileges.NONE;
         boolean seesClones = hasPlugin && !missing.names().contains(Privileges.CLONE_TABLES);
         CopyFacts facts = new CopyFacts(
-                run,
+                runId,
                 isEmpty(admin),
                 hasPlugin,
                 missing,

@@ -75,7 +75,7 @@ final class Headroom {
 
     private volatile boolean isFull;
     private volatile boolean isClosed;
-    private volatile String run = "";
+    private volatile String runId = "";
     private volatile long maintainedNanos = System.nanoTime() - MAINTENANCE_INTERVAL.toNanos();
 
     Headroom(HostPort server, Supplier<CompletableFuture<ServerSession>> adminLogin) {
@@ -95,13 +95,13 @@ final class Headroom {
         boolean wasFull = isFull;
         isFull = status == null || status.usesConnections(100);
         ServerSession open = kept;
-        boolean hasRestarted = status != null && !status.run().equals(run);
+        boolean hasRestarted = status != null && !status.runId().equals(runId);
         boolean isMissing = open == null ? wasFull && !isFull : !open.isOpen();
         Duration interval = status == null ? REFUSED_INTERVAL : MAINTENANCE_INTERVAL;
         if (!hasRestarted && !isMissing && System.nanoTime() - maintainedNanos < interval.toNanos()) {
             return false;
         }
-        run = status == null ? run : status.run();
+        runId = status == null ? runId : status.runId();
         maintainedNanos = System.nanoTime();
         return true;
     }

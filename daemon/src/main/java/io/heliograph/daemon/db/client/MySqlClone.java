@@ -68,16 +68,16 @@ public final class MySqlClone implements AutoCloseable {
      * Erases the recipient, and copies the donor into it, unless the recipient is writable or differs from the arguments. Call it once. After {@link
      * CopyResult.Kind#UNKNOWN}, the clone may be running, and only {@code Operation.StopClone} or a restart restores the settings.
      *
-     * @param run the {@link ServerStatus#run} that the recipient must have
+     * @param runId the {@link ServerStatus#runId} that the recipient must have
      * @param gtids every transaction that it may have
      * @param mayErase asked with the lock, before the first change and again before the last comparison; may block for a few seconds
      */
-    public CopyResult run(String run, GtidSet gtids, BooleanSupplier mayErase) {
+    public CopyResult run(String runId, GtidSet gtids, BooleanSupplier mayErase) {
         try {
             lock();
-            check(run, gtids, mayErase);
+            check(runId, gtids, mayErase);
             prepare();
-            check(run, gtids, mayErase);
+            check(runId, gtids, mayErase);
         } catch (ServerError e) {
             return undo(CopyResult.Kind.REFUSED, explain(e));
         } catch (IOException e) {
@@ -103,12 +103,12 @@ public final class MySqlClone implements AutoCloseable {
         connectionId = row.getOrDefault("id", "");
     }
 
-    private void check(String run, GtidSet gtids, BooleanSupplier mayErase) throws ServerError, IOException {
+    private void check(String runId, GtidSet gtids, BooleanSupplier mayErase) throws ServerError, IOException {
         if (!mayErase.getAsBoolean()) {
             throw new NotSent("the leader or the master has changed");
         }
         ServerStatus now = admin.refresh();
-        if (!now.run().equals(run)) {
+        if (!now.runId().equals(runId)) {
             throw new NotSent("it has restarted");
         } else if (now.isWritable()) {
             throw new NotSent("it has become writable");

@@ -132,7 +132,7 @@ public final class MySqlInspector implements AutoCloseable {
 
     /** An opaque text that changes when the server restarts, and when an account changes, as far as this node's user can see that. */
     public synchronized String accountsVersion() throws IOException {
-        StringBuilder version = new StringBuilder(admin.last().run());
+        StringBuilder version = new StringBuilder(admin.last().runId());
         for (String query : admin.flavor().accountsVersionQueries()) {
             try {
                 version.append(admin.run(query));

@@ -162,7 +162,7 @@ final class ClusterController {
          * The process of a restarted master whose repromotion is blocked, because only a replica that cannot be promoted has its last transactions; otherwise
          * empty. The leader begins no second repromotion of that process.
          */
-        private String blockedRun = "";
+        private String blockedRunId = "";
 
         /** See {@link Candidates.Observations#excluded}. */
         private Set<HostPort> excluded = Set.of();
@@ -688,7 +688,7 @@ final class ClusterController {
                             Step.Type.WRITES_STOPPED,
                             master + " was last seen writable"))
                     .toList();
-            return assessment.mayRepromoteMaster() && !probe.server().run().equals(current.blockedRun)
+            return assessment.mayRepromoteMaster() && !probe.server().runId().equals(current.blockedRunId)
                     ? Optional.of(automatic(
                                     cluster,
                                     view,
@@ -717,10 +717,10 @@ final class ClusterController {
         Reparent reparent = cluster.reparentOrNull();
         Reparent.Wait wait = reparent == null ? null : reparent.progress().waitingFor();
         if (master.isWritable()) {
-            tenure(cluster).blockedRun = "";
+            tenure(cluster).blockedRunId = "";
         } else if (reparent != null && cluster.isDemoting() && reparent.has(Fact.REPROMOTION)) {
             boolean hasNoCandidate = wait != null && Blocker.of(wait).kind() == Blocker.Kind.NO_CANDIDATE;
-            tenure(cluster).blockedRun = hasNoCandidate ? master.run() : "";
+            tenure(cluster).blockedRunId = hasNoCandidate ? master.runId() : "";
         }
     }
 

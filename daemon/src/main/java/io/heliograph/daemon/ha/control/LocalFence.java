@@ -165,11 +165,11 @@ final class LocalFence {
     }
 
     private void noteOverride(ProbeResult master, boolean isLeaseRenewed) {
-        boolean isUndone = master.writable() && master.server().run().equals(readOnlyRun);
+        boolean isUndone = master.writable() && master.server().runId().equals(readOnlyRun);
         isOverridden = !isLeaseRenewed && (isOverridden || isUndone);
         if (master.isReachable() || selfFence == null) {
             readOnlyRun =
-                    master.isReachable() && !master.writable() ? master.server().run() : "";
+                    master.isReachable() && !master.writable() ? master.server().runId() : "";
         }
     }
 

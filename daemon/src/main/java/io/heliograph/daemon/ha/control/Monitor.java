@@ -577,8 +577,8 @@ final class Monitor {
         return cluster.roles().has(server, RoleState.Flag.UNFENCED)
                 && view.get(server)
                         .server()
-                        .run()
-                        .equals(cluster.roles().of(server).run());
+                        .runId()
+                        .equals(cluster.roles().of(server).runId());
     }
 
     /**
@@ -678,7 +678,7 @@ final class Monitor {
         List<KnownServer> servers = new ArrayList<>();
         known.forEach((server, status) -> servers.add(new KnownServer(
                 server,
-                status.run(),
+                status.runId(),
                 status.starts(),
                 status.timeline(),
                 status.position().toString())));

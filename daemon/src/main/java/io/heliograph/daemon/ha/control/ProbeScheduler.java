@@ -627,7 +627,7 @@ final class ProbeScheduler implements ClusterController.Probes {
                 ServerHistory history = cluster.histories.of(target.address, context.moment());
                 report.put(
                         target.address,
-                        probeResult(cluster, target, target.last).with(history));
+                        probeResult(cluster, target, target.last).withHistory(history));
             }
         }
         return report;

@@ -114,7 +114,8 @@ public record ClusterView(
                         all.stream().map(ProbeResult::history).toList();
                 view.servers.put(
                         server,
-                        merged.with(ServerHistory.merge(histories, merged.isReachable() ? merged.history() : null)));
+                        merged.withHistory(
+                                ServerHistory.merge(histories, merged.isReachable() ? merged.history() : null)));
                 if (2 * probed.stream().filter(ProbeResult::isReachable).count() > voters) {
                     view.reachedByMajority.add(server);
                 }

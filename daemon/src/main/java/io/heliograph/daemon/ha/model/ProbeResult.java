@@ -153,24 +153,24 @@ public record ProbeResult(
     }
 
     ProbeResult olderBy(long millis) {
-        return withAge(ageMillis + millis, sinceMillis + millis).with(history.olderBy(millis));
+        return withAge(ageMillis + millis, sinceMillis + millis).withHistory(history.olderBy(millis));
     }
 
-    public ProbeResult with(ServerStatus status) {
+    public ProbeResult withStatus(ServerStatus status) {
         return new ProbeResult(
                 state, writable, source, receiving, ageMillis, sinceMillis, note, status, history, errant);
     }
 
-    public ProbeResult with(ServerHistory known) {
+    public ProbeResult withHistory(ServerHistory known) {
         return new ProbeResult(state, writable, source, receiving, ageMillis, sinceMillis, note, server, known, errant);
     }
 
-    public ProbeResult with(String text) {
+    public ProbeResult withNote(String text) {
         return new ProbeResult(
                 state, writable, source, receiving, ageMillis, sinceMillis, text, server, history, errant);
     }
 
-    public ProbeResult with(GtidSet transactions) {
+    public ProbeResult withErrant(GtidSet transactions) {
         return new ProbeResult(
                 state, writable, source, receiving, ageMillis, sinceMillis, note, server, history, transactions);
     }

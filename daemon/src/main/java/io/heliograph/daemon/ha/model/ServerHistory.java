@@ -220,7 +220,7 @@ public record ServerHistory(
                 HostPort address, ServerStatus server, Map<HostPort, ServerStatus> known) {
             return Stream.concat(Stream.of(address), known.keySet().stream().filter(each -> wasSeenAt(each, server)))
                     .flatMap(each -> Stream.ofNullable(known.get(each)))
-                    .filter(each -> !each.run().isEmpty() && server.isSameRun(each))
+                    .filter(each -> !each.runId().isEmpty() && server.isSameRun(each))
                     .findFirst()
                     .orElse(known.get(address));
         }

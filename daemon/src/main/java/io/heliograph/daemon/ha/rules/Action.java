@@ -47,9 +47,9 @@ public sealed interface Action {
     /**
      * Reads the transactions that a server can no longer send, unless that read is running.
      *
-     * @param run identifies the server's process
+     * @param runId identifies the server's process
      */
-    record ReadPurged(HostPort server, String run) implements Action {}
+    record ReadPurged(HostPort server, String runId) implements Action {}
 
     /**
      * Starts a hook, unless one is running. The rules repeat this action until the hook has ended.

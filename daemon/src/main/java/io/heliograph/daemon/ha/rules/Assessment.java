@@ -123,8 +123,8 @@ public record Assessment(
                 && !cluster.isInMaintenance(master(), millis)
                 && view.results().noneMatch(ProbeResult::writable);
         boolean hasRestarted = Replicas.known(cluster, master())
-                .filter(known -> !known.run().isEmpty()
-                        && !known.run().equals(master.server().run()))
+                .filter(known -> !known.runId().isEmpty()
+                        && !known.runId().equals(master.server().runId()))
                 .isPresent();
         return (hasRestarted || isSelfFenced)
                 && master.isReachable()

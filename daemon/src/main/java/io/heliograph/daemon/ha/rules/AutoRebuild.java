@@ -35,7 +35,7 @@ final class AutoRebuild {
         } else if (!recorded.fencedGtids().isEmpty()) {
             return GtidSet.parse(recorded.fencedGtids()).contains(status.everOriginated()) ? state : disqualified;
         }
-        boolean isReplacedProcess = recorded.run().equals(status.run());
+        boolean isReplacedProcess = recorded.runId().equals(status.runId());
         boolean awaitsAcks =
                 isReplacedProcess && status.fencingAcks() > 0 && SemiSyncSet.waitsForAcks(status, cluster.policy());
         if (status.isWritable() && !isReplacedProcess) {

@@ -560,7 +560,7 @@ public final class Candidates {
             return true;
         }
         // the chain ends at an intermediate master that is unreachable, too
-        List<HostPort> known = cluster.monitoring().orElseThrow().eligible();
+        List<HostPort> known = cluster.monitoring().orElseThrow().lastReplicas();
         return replicasOf(cluster)
                 .filter(source -> !view.isReachable(source) && Replicas.isDownstreamOf(server, source, view))
                 .anyMatch(source -> (earlier.isEmpty() && known.contains(server) && known.contains(source))

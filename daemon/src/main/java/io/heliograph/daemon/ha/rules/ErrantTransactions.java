@@ -44,9 +44,9 @@ public final class ErrantTransactions {
                         ? errant
                         : errant.subtract(GtidSet.parse(known.position()));
             }
-            return probe.with(errant);
+            return probe.withErrant(errant);
         });
-        return direct.map((server, probe) -> probe.with(withInherited(server, master, direct)));
+        return direct.map((server, probe) -> probe.withErrant(withInherited(server, master, direct)));
     }
 
     /**

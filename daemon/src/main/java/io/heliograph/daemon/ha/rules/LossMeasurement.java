@@ -68,7 +68,7 @@ public final class LossMeasurement {
                 ? recorded.isExact()
                 : old.sources().isEmpty()
                         && beforeFailover
-                                .filter(known -> known.run().equals(old.run()))
+                                .filter(known -> known.runId().equals(old.runId()))
                                 .isPresent();
         return Optional.of(new Command.RecordLoss(
                 failover.alias(),

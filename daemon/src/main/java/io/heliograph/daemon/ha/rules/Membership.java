@@ -69,7 +69,7 @@ public final class Membership {
     private boolean leadsTo(HostPort server) {
         ServerStatus before = known.getOrDefault(server, ServerStatus.UNKNOWN);
         if (server.equals(published)
-                || before.run().isEmpty()
+                || before.runId().isEmpty()
                 || !master.server().isSameRun(before)) {
             return false;
         }
@@ -86,12 +86,12 @@ public final class Membership {
         Monitoring monitoring = cluster.monitoring().orElseThrow();
         Map<HostPort, ServerStatus> known = new HashMap<>();
         known.put(cluster.master().address(), ServerStatus.UNKNOWN);
-        monitoring.eligible().forEach(server -> known.put(server, ServerStatus.UNKNOWN));
+        monitoring.lastReplicas().forEach(server -> known.put(server, ServerStatus.UNKNOWN));
         for (KnownServer each : monitoring.known()) {
             GtidSet position = GtidSet.parse(each.position());
             known.put(
                     each.server(),
-                    ServerStatus.of("", each.run(), each.starts(), each.timeline(), position, GtidSet.NONE));
+                    ServerStatus.of("", each.runId(), each.starts(), each.timeline(), position, GtidSet.NONE));
         }
         return known;
     }
@@ -102,7 +102,7 @@ public final class Membership {
                 || known.entrySet().stream().anyMatch(each -> {
                     ServerStatus old = Objects.requireNonNull(before.get(each.getKey()));
                     ServerStatus now = each.getValue();
-                    return !old.run().equals(now.run())
+                    return !old.runId().equals(now.runId())
                             || old.starts() > now.starts()
                             || !now.executed().contains(old.position());
                 });
@@ -137,8 +137,8 @@ public final class Membership {
         ServerStatus before = known.get(server);
         ServerStatus now = view.get(server).server();
         return before != null
-                && (before.run().isEmpty()
-                        || before.run().equals(now.run())
+                && (before.runId().isEmpty()
+                        || before.runId().equals(now.runId())
                         || (now.timeline() > before.timeline() && hasKeptTransactions(server)));
     }
 
@@ -156,8 +156,8 @@ public final class Membership {
         ServerStatus before = known.getOrDefault(server, ServerStatus.UNKNOWN);
         ServerStatus now = view.get(server).server();
         ServerHistory history = history(server);
-        return before.run().isEmpty()
-                || before.run().equals(now.run())
+        return before.runId().isEmpty()
+                || before.runId().equals(now.runId())
                 || (now.continues(before) && now.continues(history.received()) && !history.isReplaced());
     }
 
@@ -228,7 +228,7 @@ public final class Membership {
             ServerHistory history = view.get(server).history();
             ServerStatus last =
                     history.aliveMillis() < history.receivedMillis() ? history.written() : history.received();
-            return last.run().equals(before.run()) ? last : before;
+            return last.runId().equals(before.runId()) ? last : before;
         });
         return next;
     }

@@ -70,10 +70,10 @@ final class Publication {
                         (mayBlockCommits || hasLostSemiSync)
                                 && !cluster.policy().isLossless(),
                         Flag.ENABLE_SEMI_SYNC)
-                .withRun(
+                .withRunId(
                         master,
                         cluster.policy().isAutomatic()
-                                ? round.at(master).server().run()
+                                ? round.at(master).server().runId()
                                 : "");
         next = next.protection() == Protection.RELEASING_COMMITS ? next.with(Protection.UNPROTECTED) : next;
         return cluster.policy().isLossless() && !master.equals(old) ? withSemiSyncSet(next) : next;
@@ -129,7 +129,7 @@ final class Publication {
                 .toList()) {
             next = next.with(address, Flag.REPLACED, Flag.REJOIN, Flag.START_RECEIVER, Flag.START_APPLIER)
                     .set(address, !isReadOnly, Flag.UNFENCED)
-                    .withRun(address, runOfOldMaster())
+                    .withRunId(address, runOfOldMaster())
                     .set(address, isLossless, Flag.NO_ACKNOWLEDGED_LOSS);
             // an earlier failure must not count against the automatic rebuild
             next = AutoRebuild.hasNoUnfinishedRebuild(next, address) ? next : next.withRebuild(address, null);
@@ -146,7 +146,7 @@ final class Publication {
                                 .allMatch(member -> Replicas.isVerified(cluster, member, round.at(member))));
         return hasAskedMembers
                 && roles.isProtected()
-                && runOfOldMaster().equals(roles.of(old).run());
+                && runOfOldMaster().equals(roles.of(old).runId());
     }
 
     /** A server that is catching up can have received commits that no member has. The next attempt of its rebuild may erase them. */
@@ -167,15 +167,15 @@ final class Publication {
     /** With automatic failover, the leader records a restart of the master sooner than it records the identities of all servers. */
     private String runOfOldMaster() {
         if (round.isReachable(old)) {
-            return round.at(old).server().run();
+            return round.at(old).server().runId();
         }
         String recorded =
-                cluster.policy().isAutomatic() ? cluster.roles().of(old).run() : "";
+                cluster.policy().isAutomatic() ? cluster.roles().of(old).runId() : "";
         // a restore can have brought an earlier process back into the log
-        String seen = round.probes().get(old).history().written().run();
+        String seen = round.probes().get(old).history().written().runId();
         return recorded.isEmpty()
                 ? Replicas.known(cluster, old)
-                        .map(KnownServer::run)
+                        .map(KnownServer::runId)
                         .filter(seen::equals)
                         .orElse("")
                 : recorded;

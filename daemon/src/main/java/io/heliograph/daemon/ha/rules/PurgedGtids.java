@@ -25,7 +25,7 @@ public final class PurgedGtids {
     private static final Duration TTL = Duration.ofSeconds(10);
 
     /** @param known the result of the last successful read of this process; null for none */
-    private record Result(String run, Sample<Outcome<GtidSet>> read, @Nullable GtidSet known) {}
+    private record Result(String runId, Sample<Outcome<GtidSet>> read, @Nullable GtidSet known) {}
 
     private final Map<HostPort, Result> results = new HashMap<>();
     private final Set<HostPort> reading = new HashSet<>();
@@ -38,10 +38,10 @@ public final class PurgedGtids {
     public void completed(Action.ReadPurged read, Sample<Outcome<GtidSet>> result) {
         reading.remove(read.server());
         Result last = results.get(read.server());
-        GtidSet before = last != null && last.run().equals(read.run()) ? last.known() : null;
+        GtidSet before = last != null && last.runId().equals(read.runId()) ? last.known() : null;
         results.put(
                 read.server(),
-                new Result(read.run(), result, result.value().result().orElse(before)));
+                new Result(read.runId(), result, result.value().result().orElse(before)));
     }
 
     /** Call when a reparent begins: the operator may have purged binary logs just before. */
@@ -76,6 +76,6 @@ public final class PurgedGtids {
 
     private Optional<Result> result(HostPort server, ProbeResult current) {
         return Optional.ofNullable(results.get(server))
-                .filter(result -> result.run().equals(current.server().run()));
+                .filter(result -> result.runId().equals(current.server().runId()));
     }
 }

@@ -152,7 +152,7 @@ public final class RebuildMemory {
                         && (changed == null || !changed.isAfter(read.sent())))
                 .map(Sample::value)
                 .filter(read -> read.result()
-                        .map(each -> each.run().equals(current.run()))
+                        .map(each -> each.runId().equals(current.runId()))
                         .orElse(true));
     }
 

@@ -282,8 +282,8 @@ final class Rebuilding {
         } else if (job == null
                 || saved == null
                 || !job.errant().contains(errant)
-                || !work().savedRun.equals(status.run())) {
-            work().savedRun = status.run();
+                || !work().savedRun.equals(status.runId())) {
+            work().savedRun = status.runId();
             return start(errant);
         }
         return verify(saved, errant);
@@ -320,7 +320,7 @@ final class Rebuilding {
                 .copying(new Rebuild.Erasure(
                         leader.term(),
                         master,
-                        status.run(),
+                        status.runId(),
                         status.allTransactions().toString(),
                         previousClone,
                         state.has(server, Flag.INCOMPLETE)));
@@ -408,7 +408,7 @@ final class Rebuilding {
     private boolean isUntouched() {
         return (recipient.isReachable() || isStopped())
                 && !recipient.writable()
-                && status.run().equals(erasure().run())
+                && status.runId().equals(erasure().runId())
                 && status.allTransactions().toString().equals(erasure().gtids());
     }
 
@@ -423,7 +423,7 @@ final class Rebuilding {
         }
         if (clone.state() == LastClone.State.RUNNING) {
             return report(new Rebuild.Progress(clone.bytes(), clone.totalBytes()));
-        } else if (isConnected && status.run().equals(erasure().run())) {
+        } else if (isConnected && status.runId().equals(erasure().runId())) {
             return pollWithoutWait();
         } else if (clone.id().equals(erasure().previousClone()) || clone.state() == LastClone.State.NONE) {
             return startOver();
@@ -474,7 +474,7 @@ final class Rebuilding {
         if (!recipient.isReachable()) {
             return awaitServer();
         } else if (rebuild().plan().method() == Rebuild.Method.CLONE
-                && status.run().equals(erasure().run())) {
+                && status.runId().equals(erasure().runId())) {
             return await(server, RebuildText.RESTARTING);
         } else if (!view.get(master).writable()) {
             return await(master, ServerClauses.MASTER_NOT_WRITABLE);

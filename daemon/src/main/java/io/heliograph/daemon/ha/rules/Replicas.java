@@ -67,7 +67,7 @@ public final class Replicas {
         }
         if (probedMaster != null) {
             view = view.map((server, read) ->
-                    server.equals(cluster.master().address()) ? read.with(probedMaster.history()) : read);
+                    server.equals(cluster.master().address()) ? read.withHistory(probedMaster.history()) : read);
         }
         return ErrantTransactions.mark(cluster, withoutRecipients(cluster, view));
     }
@@ -92,7 +92,7 @@ public final class Replicas {
             ProbeResult probe = probes.get(server);
             return probe.history().isSourceSilent()
                             && read.server().received().equals(probe.server().received())
-                    ? read.with(probe.history())
+                    ? read.withHistory(probe.history())
                     : read;
         });
     }
@@ -134,7 +134,7 @@ public final class Replicas {
         ServerStatus now = Objects.requireNonNull(statuses.get(server));
         ServerStatus master = statuses.getOrDefault(cluster.master().address(), ServerStatus.UNKNOWN);
         KnownServer known = known(cluster, server).orElse(null);
-        if (known != null && known.run().equals(now.run())) {
+        if (known != null && known.runId().equals(now.runId())) {
             return false;
         }
         GtidSet knownGtids = known == null ? GtidSet.NONE : GtidSet.parse(known.position());
@@ -306,7 +306,7 @@ public final class Replicas {
 
     /** Whether a semi-sync replica still has every write that it acknowledged; see {@link RoleState.Flag#UNVERIFIED}. */
     static boolean isVerified(RegisteredCluster cluster, HostPort server, ProbeResult replica) {
-        return replica.server().run().equals(cluster.roles().of(server).run())
+        return replica.server().runId().equals(cluster.roles().of(server).runId())
                 && !cluster.roles().has(server, RoleState.Flag.UNVERIFIED);
     }
 }

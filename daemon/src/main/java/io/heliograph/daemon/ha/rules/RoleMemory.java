@@ -51,7 +51,7 @@ public final class RoleMemory {
     private static final Duration MARKER_BACKOFF = Duration.ofSeconds(20);
 
     /** The last attempt to restart a replica's receiver; {@code run} identifies the server's process. */
-    private record Restart(Operation<?> operation, String run, Moment at) {}
+    private record Restart(Operation<?> operation, String runId, Moment at) {}
 
     /** What the leader has done in one term, since one reparent. */
     private static final class Work {
@@ -192,7 +192,7 @@ public final class RoleMemory {
                 || operation instanceof Operation.StartReceiver
                 || operation instanceof Operation.AdmitReceiver;
         if (isRestart && (outcome == Outcome.State.OK || outcome == Outcome.State.ERROR)) {
-            work.restarts.put(server, new Restart(operation, before.run(), result.received()));
+            work.restarts.put(server, new Restart(operation, before.runId(), result.received()));
         }
         if (operation instanceof Operation.WriteMarker) {
             // the claim cannot have changed: no round reads a server while an operation runs on it
@@ -327,7 +327,7 @@ public final class RoleMemory {
         Restart last = work.restarts.get(server);
         return last != null
                 && last.operation.equals(restart)
-                && last.run.equals(status.run())
+                && last.runId.equals(status.runId())
                 && !now.isAfter(last.at.plus(RESTART_INTERVAL));
     }
 

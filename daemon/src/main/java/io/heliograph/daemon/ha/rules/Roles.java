@@ -173,7 +173,7 @@ public final class Roles {
         }
         next = withFinishedPromotion(
                 cluster.policy().isAutomatic()
-                        ? next.withRun(master, at(master).server().run())
+                        ? next.withRunId(master, at(master).server().runId())
                         : next);
         for (HostPort server : maintainedReplicas()) {
             next = withPurgedFlag(withRejoin(next, server), server);
@@ -199,10 +199,10 @@ public final class Roles {
         if (isReplaced ? replica.writable() : !cluster.policy().isLossless()) {
             return state;
         }
-        String before = state.of(server).run();
+        String before = state.of(server).runId();
         RoleState next = state.without(server, Flag.UNFENCED)
-                .withRun(server, replica.server().run());
-        if (before.equals(replica.server().run()) || !cluster.policy().isLossless()) {
+                .withRunId(server, replica.server().runId());
+        if (before.equals(replica.server().runId()) || !cluster.policy().isLossless()) {
             return next;
         }
         return next.set(server, state.has(server, Flag.MEMBER), Flag.UNVERIFIED)
@@ -257,17 +257,17 @@ public final class Roles {
                 continue;
             }
             Flag[] pending = {Flag.REPLACED, Flag.UNFENCED, Flag.REJOIN, Flag.START_RECEIVER, Flag.START_APPLIER};
-            String run = current.of(address).run();
+            String runId = current.of(address).runId();
             if (server.equals(master) || at(server).source() != null) {
                 next = AutoRebuild.withoutEvidence(next, address)
                         .without(address, pending)
                         .without(address, Flag.ERRANT);
             } else if (current.has(address, Flag.UNFENCED)
-                    && at(server).server().run().equals(run)) {
+                    && at(server).server().runId().equals(runId)) {
                 next = AutoRebuild.withoutEvidence(next, address)
                         .without(address, pending)
                         .with(server, pending)
-                        .withRun(server, run);
+                        .withRunId(server, runId);
             }
         }
         return next;
@@ -386,10 +386,10 @@ public final class Roles {
 
     /** The log has no process for a master that failed in the first moments of its monitoring. */
     private boolean mayBeRecordedProcess(HostPort server) {
-        String recorded = state.of(server).run();
+        String recorded = state.of(server).runId();
         return recorded.isEmpty()
                 ? state.has(server, Flag.UNFENCED)
-                : recorded.equals(at(server).server().run());
+                : recorded.equals(at(server).server().runId());
     }
 
     // ---- the master
@@ -546,7 +546,7 @@ public final class Roles {
     }
 
     private Action readPurged(HostPort server) {
-        return new Action.ReadPurged(server, at(server).server().run());
+        return new Action.ReadPurged(server, at(server).server().runId());
     }
 
     /** Returns an empty list once an attached server needs no more attention. */

@@ -145,7 +145,7 @@ final class SemiSyncSet {
         ServerStatus status = view.get(server).server();
         if (!current.has(server, Flag.MEMBER)) {
             return Acks.OFF;
-        } else if (!status.run().equals(current.of(server).run())) {
+        } else if (!status.runId().equals(current.of(server).runId())) {
             return Acks.UNCHANGED; // the log must first learn how the server has started
         } else if (isWanted(server)) {
             return Acks.ON;
@@ -352,7 +352,8 @@ final class SemiSyncSet {
             return Round.run(master, new Operation.Fence());
         }
         // a master that has restarted meanwhile may have lost transactions, and needs a failover
-        return current.source() == null && source.run().equals(state.of(master).run())
+        return current.source() == null
+                        && source.runId().equals(state.of(master).runId())
                 ? Round.run(
                         master,
                         new Operation.Promote(

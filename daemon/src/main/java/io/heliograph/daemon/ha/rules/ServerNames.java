@@ -62,8 +62,8 @@ public final class ServerNames {
         boolean isReceiving = source != null && source.isReceiving();
         String lag = source == null || source.lagSeconds() < 0 ? "" : "lag " + source.lagSeconds() + " s";
         return ProbeResult.reachable(status.isWritable(), from, isReceiving)
-                .with(status)
-                .with(source == null || isReceiving ? lag : source.error());
+                .withStatus(status)
+                .withNote(source == null || isReceiving ? lag : source.error());
     }
 
     /** The monitored server that an address refers to; the address itself if there is none. */
@@ -79,7 +79,7 @@ public final class ServerNames {
         HostPort found = null;
         for (HostPort each : monitoring.servers()) {
             if ((found == null || each.equals(cluster.master().address()))
-                    && !server.run().isEmpty()
+                    && !server.runId().isEmpty()
                     && leadsTo(each, server)) {
                 found = each;
             }
@@ -113,7 +113,7 @@ public final class ServerNames {
     private HostPort sourceOf(HostPort replica, ServerStatus status, Source source) {
         HostPort known = atAddress(source.host(), source.port());
         HostPort address = known == null ? addressOf(source) : known;
-        if (known != null || !last.apply(address).run().isEmpty()) {
+        if (known != null || !last.apply(address).runId().isEmpty()) {
             return canonical(address);
         }
         boolean isPostgres = monitoring.kind() == Monitoring.Kind.POSTGRESQL;

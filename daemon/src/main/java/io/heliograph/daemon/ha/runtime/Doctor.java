@@ -115,15 +115,15 @@ public final class Doctor {
 
     private final ReplicatedLog log;
     private final String self;
-    private final Topology topology;
-    private final Topology.Settings settings;
+    private final LiveController controller;
+    private final LiveController.Settings settings;
     private final Executor threads;
     private final GroupQuery<LoginRequest, Logins> query;
 
-    Doctor(ReplicatedLog log, Topology topology, Topology.Settings settings, Executor threads) {
+    Doctor(ReplicatedLog log, LiveController controller, LiveController.Settings settings, Executor threads) {
         this.log = log;
         this.self = log.status().self();
-        this.topology = topology;
+        this.controller = controller;
         this.settings = settings;
         this.threads = threads;
         this.query =
@@ -161,7 +161,7 @@ public final class Doctor {
     }
 
     private boolean hasLogin() {
-        return topology.kinds().contains(Monitoring.Kind.MYSQL);
+        return controller.kinds().contains(Monitoring.Kind.MYSQL);
     }
 
     /**
@@ -171,8 +171,9 @@ public final class Doctor {
      * @param includesRebuild whether to check what a rebuild needs even if automatic rebuild is off
      */
     public Checklist check(RegisteredCluster cluster, boolean includesRebuild) {
-        LoginCheck.Rebuilds rebuilds =
-                topology.isConfigured(Hook.REBUILD) ? LoginCheck.Rebuilds.WITH_HOOK : LoginCheck.Rebuilds.WITHOUT_HOOK;
+        LoginCheck.Rebuilds rebuilds = controller.isConfigured(Hook.REBUILD)
+                ? LoginCheck.Rebuilds.WITH_HOOK
+                : LoginCheck.Rebuilds.WITHOUT_HOOK;
         return new Examination(
                         cluster,
                         includesRebuild || cluster.policy().isAutoRebuild() ? rebuilds : LoginCheck.Rebuilds.NEVER)
@@ -185,7 +186,7 @@ public final class Doctor {
         private final List<HostPort> servers;
         private final HostPort master;
         private final LoginCheck.Rebuilds rebuilds;
-        private final ReparentPlanner planner = topology.planner(false);
+        private final ReparentPlanner planner = controller.planner(false);
         /** The nodes that responded, by id. */
         private final Map<String, Logins> nodes = new TreeMap<>();
 
@@ -816,7 +817,7 @@ public final class Doctor {
             String enable = "heliograph cluster configure " + cluster.alias() + " --auto-failover";
             conclude(Need.AUTO_FAILOVER, problems, cluster.policy().isAutomatic() ? "on" : "can be enabled: " + enable);
             Readiness readiness = cluster.policy().isAutomatic()
-                    ? topology.assess(cluster.alias()).orElse(null)
+                    ? controller.assess(cluster.alias()).orElse(null)
                     : null;
             if (readiness instanceof Readiness.Blocked blocked) {
                 blocked.blockers()

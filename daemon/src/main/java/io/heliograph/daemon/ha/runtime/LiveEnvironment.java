@@ -66,7 +66,7 @@ final class LiveEnvironment implements AutoCloseable {
     private final ReplicatedLog log;
     private final Supplier<ReplicatedState> state;
     private final WriteService writes;
-    private final Topology.Settings settings;
+    private final LiveController.Settings settings;
     private final Function<RegisteredCluster, List<String>> undelivered;
     private final AdminConnections admins;
     private final HookProcesses hooks;
@@ -94,7 +94,7 @@ final class LiveEnvironment implements AutoCloseable {
             ReplicatedLog log,
             Supplier<ReplicatedState> state,
             WriteService writes,
-            Topology.Settings settings,
+            LiveController.Settings settings,
             Function<RegisteredCluster, List<String>> undelivered) {
         this.log = log;
         this.barrier = new SharedBarrier(() -> log.barrier(BARRIER_TIMEOUT));
@@ -336,7 +336,7 @@ final class LiveEnvironment implements AutoCloseable {
         });
     }
 
-    /** See {@link Topology#reportsOfAll}. */
+    /** See {@link LiveController#reportsOfAll}. */
     CompletableFuture<Map<GroupMember, Report>> reportsOfAll(Set<String> aliases) {
         Moment sent = EventLoop.moment();
         return reportQuery.broadcast(aliases, REPORT_TIMEOUT).thenApply(answers -> aged(answers, sent));

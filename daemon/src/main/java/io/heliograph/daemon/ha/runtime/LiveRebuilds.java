@@ -112,7 +112,7 @@ final class LiveRebuilds implements AutoCloseable {
         }
         try (clone) {
             cancelled.thenRun(clone::close);
-            return clone.run(erasure.run(), GtidSet.parse(erasure.gtids()), () -> mayErase.apply(job)
+            return clone.run(erasure.runId(), GtidSet.parse(erasure.gtids()), () -> mayErase.apply(job)
                     .join());
         }
     }

@@ -65,7 +65,7 @@ final class RebuildHooks implements AutoCloseable {
 
     CompletableFuture<CopyResult> copy(RebuildJob job) {
         Rebuild.Erasure erasure = Objects.requireNonNull(job.rebuild().erasure());
-        Map<String, String> seen = erasure.run().isEmpty()
+        Map<String, String> seen = erasure.runId().isEmpty()
                 ? Map.of("HELIOGRAPH_SERVER_STATE", "stopped")
                 : Map.of("HELIOGRAPH_SERVER_STATE", "running", "HELIOGRAPH_SERVER_GTIDS", erasure.gtids());
         return run(Hook.REBUILD, job, seen).thenApply(exit -> new CopyResult(kindOf(exit.code()), exit.failure()));

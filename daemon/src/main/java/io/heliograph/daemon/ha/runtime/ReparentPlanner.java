@@ -74,8 +74,11 @@ public final class ReparentPlanner {
     /** For the leader to set the servers up, and for the periodic probes to see that. */
     private static final Duration SETUP_TIMEOUT = Duration.ofSeconds(20);
 
+    /** A wall-clock time at which no server is in maintenance. Settings are checked as of then, because they stay when a maintenance ends. */
+    private static final long AFTER_ALL_MAINTENANCE = Long.MAX_VALUE;
+
     private final @Nullable DatabaseProbe probe;
-    private final Topology topology;
+    private final LiveController controller;
     private final Supplier<ReplicatedState> state;
     private final Function<String, @Nullable ReplicationLogin> replication;
     private final Set<Hook> hooks;
@@ -86,15 +89,15 @@ public final class ReparentPlanner {
      * @param mayWrite false skips the test that needs a no-op transaction
      */
     ReparentPlanner(
-            Topology topology,
-            Topology.Settings settings,
+            LiveController controller,
+            LiveController.Settings settings,
             Supplier<ReplicatedState> state,
             Executor threads,
             boolean mayWrite) {
-        this.probe = topology.kinds().contains(Monitoring.Kind.MYSQL)
+        this.probe = controller.kinds().contains(Monitoring.Kind.MYSQL)
                 ? settings.probes().get(Monitoring.Kind.MYSQL)
                 : null;
-        this.topology = topology;
+        this.controller = controller;
         this.state = state;
         this.replication = settings.replication();
         this.hooks = settings.hooks().keySet();
@@ -235,7 +238,7 @@ public final class ReparentPlanner {
         return Replicas.view(
                 cluster,
                 ClusterView.Basis.PREFLIGHT,
-                topology.names(cluster, servers.statuses()),
+                controller.names(cluster, servers.statuses()),
                 servers.outcomes(),
                 null);
     }
@@ -333,8 +336,7 @@ public final class ReparentPlanner {
         boolean isAsync = next.policy().maxDataLossMillis() > 0;
         boolean isSemiSync = !isAsync || servers.get(master).last().isSemiSyncMaster();
         ClusterView view = view(planned, servers);
-        // the policy outlasts every maintenance
-        Candidates candidates = Candidates.forSwitchover(planned, view, Long.MAX_VALUE);
+        Candidates candidates = Candidates.forSwitchover(planned, view, AFTER_ALL_MAINTENANCE);
         for (HostPort address : next.servers()) {
             ServerStatus status = statuses.get(address);
             if (accepted.contains(address)) {
@@ -467,15 +469,15 @@ public final class ReparentPlanner {
         long start = System.nanoTime();
         while (System.nanoTime() < end) {
             long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
-            boolean isFresh = topology.report(alias).values().stream().allMatch(each -> each.ageMillis() < millis);
-            Readiness readiness = topology.assess(alias).orElse(null);
+            boolean isFresh = controller.report(alias).values().stream().allMatch(each -> each.ageMillis() < millis);
+            Readiness readiness = controller.assess(alias).orElse(null);
             boolean isSettingUp = readiness instanceof Readiness.Blocked blocked
                     && blocked.blockers().stream()
                             .anyMatch(each -> each.kind() == Kind.RESTARTED || each.kind() == Kind.UNPROTECTED);
             if (isFresh && readiness != null && !isSettingUp) {
                 return;
             }
-            topology.probeSoon(alias);
+            controller.probeSoon(alias);
             pause(Duration.ofMillis(200));
         }
     }
@@ -542,8 +544,8 @@ public final class ReparentPlanner {
                 cluster,
                 named == null ? request : request.withCandidate(resolve(cluster, named)),
                 servers.outcomes(),
-                statuses -> topology.names(cluster, statuses),
-                topology.report(cluster.alias()).get(from),
+                statuses -> controller.names(cluster, statuses),
+                controller.report(cluster.alias()).get(from),
                 System.currentTimeMillis());
         HostPort to = preflight.candidate();
         for (HostPort server : servers.statuses().keySet()) {
@@ -569,7 +571,7 @@ public final class ReparentPlanner {
             }
         }
         if (!request.isFailover() && !request.ignored().contains(Kind.UNDELIVERABLE)) {
-            topology.undeliverable().forEach(problem -> preflight.block(Kind.UNDELIVERABLE, problem));
+            controller.undeliverable().forEach(problem -> preflight.block(Kind.UNDELIVERABLE, problem));
         }
         if (!request.isFailover()
                 && to != null
@@ -587,10 +589,10 @@ public final class ReparentPlanner {
     /** Maps a host name to the monitored server with the same address. Waits for the DNS lookup, if one is needed. */
     private HostPort resolve(RegisteredCluster cluster, HostPort named) {
         long end = System.nanoTime() + LOOKUP_TIMEOUT.toNanos();
-        HostPort known = topology.canonical(cluster.alias(), named);
+        HostPort known = controller.canonical(cluster.alias(), named);
         while (!cluster.monitoring().orElseThrow().servers().contains(known) && System.nanoTime() < end) {
             pause(LOOKUP_TIMEOUT.dividedBy(20));
-            known = topology.canonical(cluster.alias(), named);
+            known = controller.canonical(cluster.alias(), named);
         }
         return known;
     }

@@ -108,7 +108,7 @@ public final class ServerSearch {
         Source source = status.sources().stream().findFirst().orElse(null);
         HostPort address = source == null ? null : ServerNames.addressOf(source);
         return ProbeResult.reachable(status.isWritable(), address, source != null && source.isReceiving())
-                .with(status);
+                .withStatus(status);
     }
 
     private CompletableFuture<Void> list(HostPort address) {
@@ -131,7 +131,7 @@ public final class ServerSearch {
     }
 
     private static String identity(ServerStatus server) {
-        return server.id() + " " + server.run();
+        return server.id() + " " + server.runId();
     }
 
     private static boolean isSame(ServerStatus one, ServerStatus other) {

@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.ha.rules.Request;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.ReparentPlanner;
-import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
@@ -40,7 +40,8 @@ import java.util.function.Function;
  * Paths of the orchestrator-compatible API about clusters, masters and recoveries. The replicas of a cluster are known only if
  * this node monitors its servers.
  */
-public record OrchestratorClustersApi(LocalNode node, WriteService writes, WriteHandler handler, Topology topology) {
+public record OrchestratorClustersApi(
+        LocalNode node, WriteService writes, WriteHandler handler, LiveController controller) {
 
     private static final int PAGE_SIZE = 20;
     private static final int MAX_PAGE = 1_000_000;
@@ -130,11 +131,11 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
 
     private ArrayNode instances(RegisteredCluster cluster) {
         return Json.array()
-                .addAll(OrchestratorInstancesApi.servers(cluster, topology).values());
+                .addAll(OrchestratorInstancesApi.servers(cluster, controller).values());
     }
 
     private ObjectNode instance(RegisteredCluster cluster) {
-        return Objects.requireNonNull(OrchestratorInstancesApi.servers(cluster, topology)
+        return Objects.requireNonNull(OrchestratorInstancesApi.servers(cluster, controller)
                 .get(cluster.master().address()));
     }
 
@@ -227,7 +228,7 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
             return OrchestratorResponses.error("set-cluster-alias: no alias given");
         }
         try {
-            WriteOutcome outcome = handler.commit(request, () -> new ClusterRename(node, writes, topology)
+            WriteOutcome outcome = handler.commit(request, () -> new ClusterRename(node, writes, controller)
                     .run(request, () -> writes.aliasOfHint(hint), alias));
             String warnings = outcome instanceof WriteOutcome.Committed done
                             && !done.warnings().isEmpty()
@@ -260,7 +261,7 @@ public record OrchestratorClustersApi(LocalNode node, WriteService writes, Write
         ReparentPlanner.Plan plan;
         try {
             HostPort to = designated.equals(":") ? null : HostPort.parse(designated);
-            plan = topology.planner().plan(found.get(), Request.switchover(to, Set.of(), "graceful-master-takeover"));
+            plan = controller.planner().plan(found.get(), Request.switchover(to, Set.of(), "graceful-master-takeover"));
         } catch (IllegalArgumentException e) {
             return OrchestratorResponses.error(String.valueOf(e.getMessage()));
         }

@@ -10,7 +10,7 @@ import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.Candidates.Candidate;
-import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * The database servers under {@code /api}, for monitoring tools and scripts written for orchestrator. Each node responds from its
  * own probes.
  */
-public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
+public record OrchestratorInstancesApi(LocalNode node, LiveController controller) {
 
     /** orchestrator's analysis code for each condition of a master. */
     private static final Map<Condition, String> ANALYSES = Map.of(
@@ -105,7 +105,7 @@ public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
 
     private ArrayNode instances(RegisteredCluster cluster, BiPredicate<HostPort, ObjectNode> filter) {
         ArrayNode list = Json.array();
-        servers(cluster, topology).forEach((server, instance) -> {
+        servers(cluster, controller).forEach((server, instance) -> {
             if (filter.test(server, instance)) {
                 list.add(instance);
             }
@@ -116,7 +116,7 @@ public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
     private ApiResponse instance(ApiRequest request) {
         String name = request.path("host") + ":" + request.path("port");
         return clusterOf(name)
-                .flatMap(cluster -> servers(cluster, topology).entrySet().stream()
+                .flatMap(cluster -> servers(cluster, controller).entrySet().stream()
                         .filter(each -> each.getKey().toString().equals(name))
                         .map(each -> ApiResponse.ok(each.getValue()))
                         .findFirst())
@@ -137,12 +137,12 @@ public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
     }
 
     /** The servers of a cluster, the master first. An unmonitored cluster has only its master. */
-    static Map<HostPort, ObjectNode> servers(RegisteredCluster cluster, Topology topology) {
+    static Map<HostPort, ObjectNode> servers(RegisteredCluster cluster, LiveController controller) {
         HostPort master = cluster.master().address();
         Map<HostPort, ProbeResult> probes =
-                cluster.monitoring().isEmpty() ? Map.of() : topology.report(cluster.alias());
+                cluster.monitoring().isEmpty() ? Map.of() : controller.report(cluster.alias());
         Optional<Candidates> candidates =
-                cluster.monitoring().map(monitored -> Topology.candidates(cluster, List.of(probes)));
+                cluster.monitoring().map(monitored -> LiveController.candidates(cluster, List.of(probes)));
         Map<HostPort, ObjectNode> servers = new LinkedHashMap<>();
         List<HostPort> names = new ArrayList<>(probes.keySet());
         names.remove(master);
@@ -220,7 +220,7 @@ public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
         Stream<RegisteredCluster> clusters =
                 hint.isEmpty() ? node.state().clusters().monitored().stream() : clusterOf(hint).stream();
         return OrchestratorResponses.ok(
-                "Analysis", Json.list(clusters.flatMap(cluster -> topology.status(cluster.alias()).stream()
+                "Analysis", Json.list(clusters.flatMap(cluster -> controller.status(cluster.alias()).stream()
                         .flatMap(status -> status.conditions().stream())
                         .filter(condition -> ANALYSES.containsKey(condition.kind()))
                         .map(condition -> analysis(cluster, condition)))));
@@ -249,7 +249,7 @@ public record OrchestratorInstancesApi(LocalNode node, Topology topology) {
     /** One line for each server, below its source. */
     private ApiResponse draw(RegisteredCluster cluster) {
         StringBuilder text = new StringBuilder();
-        Map<HostPort, ObjectNode> servers = servers(cluster, topology);
+        Map<HostPort, ObjectNode> servers = servers(cluster, controller);
         draw(cluster.master().address(), "", servers, new ArrayList<>(), text);
         return OrchestratorResponses.ok(
                 "Topology for cluster " + cluster.master().address(),

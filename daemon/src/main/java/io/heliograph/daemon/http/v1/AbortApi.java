@@ -7,7 +7,7 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -30,7 +30,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** {@code POST /v1/clusters/{alias}/abort}: ends a switchover, failover or rebuild, and reports the state in which that leaves the servers. */
-public record AbortApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes, DryRuns dryRuns) {
+public record AbortApi(
+        LocalNode node, LiveController controller, WriteService service, WriteHandler writes, DryRuns dryRuns) {
 
     /** For this long after a reparent, an abort that names no server may be meant for that reparent, and have come too late. */
     private static final Duration AMBIGUOUS_PERIOD = Duration.ofMinutes(5);
@@ -137,9 +138,10 @@ public record AbortApi(LocalNode node, Topology topology, WriteService service, 
     /** Empty if this node has no login. */
     private Map<HostPort, ProbeResult> probe(RegisteredCluster cluster) {
         Monitoring monitoring = cluster.monitoringOrNull();
-        return monitoring == null || !topology.kinds().contains(monitoring.kind())
+        return monitoring == null || !controller.kinds().contains(monitoring.kind())
                 ? Map.of()
-                : topology.find(monitoring.kind(), List.of(), monitoring.servers(), List.of())
+                : controller
+                        .find(monitoring.kind(), List.of(), monitoring.servers(), List.of())
                         .join()
                         .servers();
     }

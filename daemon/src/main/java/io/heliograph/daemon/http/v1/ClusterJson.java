@@ -16,7 +16,7 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
-import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -34,7 +34,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Renders a cluster from this node's state: the schemas {@code Cluster} and {@code Monitoring} of {@code openapi.yaml}. */
-public record ClusterJson(LocalNode node, Topology topology) {
+public record ClusterJson(LocalNode node, LiveController controller) {
 
     ObjectNode of(RegisteredCluster cluster) {
         ObjectNode json = Json.object()
@@ -54,7 +54,7 @@ public record ClusterJson(LocalNode node, Topology topology) {
 
     /** Adds {@code blank} and, for a monitored cluster, its conditions, a summary of the worst one, and its settings. */
     void addState(RegisteredCluster cluster, ObjectNode json) {
-        addState(cluster, topology.status(cluster.alias()), json);
+        addState(cluster, controller.status(cluster.alias()), json);
     }
 
     /** For a response that shows more of the same status. */
@@ -167,7 +167,7 @@ public record ClusterJson(LocalNode node, Topology topology) {
     /** Assesses the cluster now, because its status may not reflect a write yet. */
     @Nullable
     ObjectNode assess(RegisteredCluster cluster) {
-        return readiness(cluster, topology.assess(cluster.alias()).orElse(null));
+        return readiness(cluster, controller.assess(cluster.alias()).orElse(null));
     }
 
     static @Nullable ObjectNode readiness(RegisteredCluster cluster, @Nullable Readiness readiness) {

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Declaration {
 
-    /** The fields of a patch, with {@code servers} in place of those that describe a change. */
+    /**
+     * The JSON fields of a declaration: {@code servers}, and each setting of a {@link SettingsPatch}. It has no fields that add or remove
+     * servers, because it lists all of them.
+     */
     static final List<String> FIELDS = Stream.concat(
                     Stream.of("servers"), SettingsPatch.FIELDS.stream().filter(field -> !List.of(
                                     "addServers", "removeServers", "monitor", "force")

@@ -10,8 +10,8 @@ import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.rules.ServerNames;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
-import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * declaration names no master, and is committed by the compare-and-set of {@link SettingsApi}, so it cannot undo a concurrent change.
  */
 public record DeclarationsApi(
-        LocalNode node, Topology topology, WriteService service, WriteHandler writes, SettingsApi settings) {
+        LocalNode node, LiveController controller, WriteService service, WriteHandler writes, SettingsApi settings) {
 
     /** Waiting clusters have no keys, so {@link ClustersApi#checkSpace} does not limit them. */
     private static final int MAX_WAITING = 10_000;
@@ -183,13 +183,14 @@ public record DeclarationsApi(
     /** @throws HttpProblem 409 unless all servers of the new cluster respond */
     private Map<HostPort, ProbeResult> probeAll(String alias, ClusterSettings declared) {
         List<HostPort> servers = declared.servers();
-        if (!topology.kinds().contains(declared.kind())) {
+        if (!controller.kinds().contains(declared.kind())) {
             throw noMaster(List.of("node " + node.id() + " has no login; set topology." + name(declared.kind())
                     + " in its configuration"));
         }
         Map<HostPort, ProbeResult> probes;
-        try (NamedServers.Request unused = topology.named().name(alias, declared.kind(), servers)) {
-            probes = topology.find(declared.kind(), List.of(), servers, List.of())
+        try (NamedServers.Request unused = controller.named().name(alias, declared.kind(), servers)) {
+            probes = controller
+                    .find(declared.kind(), List.of(), servers, List.of())
                     .join()
                     .servers();
         }

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.ServerNeeds;
 import io.heliograph.daemon.ha.model.Checklist;
-import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -21,7 +21,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /** {@code POST /v1/clusters/{alias}/doctor}. Like a dry run, it needs the role {@code write}, because it uses the admin login. */
-public record DoctorApi(LocalNode node, Topology topology) {
+public record DoctorApi(LocalNode node, LiveController controller) {
 
     public void addTo(Router router) {
         router.addSlow("POST", "/v1/clusters/{alias}/doctor", RouteAccess.WRITE, this::check);
@@ -37,7 +37,7 @@ public record DoctorApi(LocalNode node, Topology topology) {
             throw HttpProblem.conflict("doctor supports only MySQL and MariaDB; heliograph cluster show "
                     + cluster.alias() + " shows whether the nodes can log in");
         }
-        Checklist checklist = topology.doctor().check(cluster, includesRebuild);
+        Checklist checklist = controller.doctor().check(cluster, includesRebuild);
         ObjectNode json = Json.object()
                 .put("alias", cluster.alias())
                 .put("master", cluster.master().address().toString())

@@ -10,7 +10,7 @@ import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.Forecast;
 import io.heliograph.daemon.ha.model.Readiness;
-import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * The dry runs of pause, resume, maintenance, acknowledge and abort: the schema {@code DryRun}. The state machine applies the real command to
  * a copy of the cluster, and the controller assesses that copy. This class only describes the difference.
  */
-public record DryRuns(LocalNode node, Topology topology) {
+public record DryRuns(LocalNode node, LiveController controller) {
 
     /** Limits the work of the controller for a pause of all clusters. */
     private static final int MAX_ASSESSED = 20;
@@ -75,7 +75,7 @@ public record DryRuns(LocalNode node, Topology topology) {
      */
     ApiResponse ofCluster(String alias, Command command) {
         node.catchUp();
-        Forecast forecast = topology.forecast(alias, command);
+        Forecast forecast = controller.forecast(alias, command);
         DryRun run = forecast.dryRun();
         if (run.result() instanceof CommandResult.Refused refused) {
             return WriteHandler.problem(
@@ -128,17 +128,18 @@ public record DryRuns(LocalNode node, Topology topology) {
             warnIfAny(
                     effects,
                     automatic,
-                    each -> topology.status(each.alias())
+                    each -> controller
+                            .status(each.alias())
                             .map(ClusterStatus::readiness)
                             .isEmpty(),
                     " may fail over at once: " + CANNOT_ASSESS);
         }
         List<RegisteredCluster> critical = automatic.stream()
                 .filter(each -> ReparentApi.isPending(each.reparentOrNull())
-                        || Headline.severityOf(Headline.Cluster.of(each, node, topology)) == Severity.CRITICAL)
+                        || Headline.severityOf(Headline.Cluster.of(each, node, controller)) == Severity.CRITICAL)
                 .toList();
         critical.stream().limit(MAX_ASSESSED).forEach(each -> describeReactionOrReparent(
-                        topology.forecast(each.alias(), command), each, each.alias() + ": ")
+                        controller.forecast(each.alias(), command), each, each.alias() + ": ")
                 .ifPresent(effects::add));
         if (critical.size() > MAX_ASSESSED) {
             effects.add(new Effect(

@@ -10,7 +10,7 @@ import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.Readiness;
-import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.notify.Problems;
@@ -73,12 +73,12 @@ record Headline(Statement worst, String others, List<Statement> problems) {
      */
     record Cluster(String alias, boolean isBlank, boolean isAutomatic, Optional<ClusterStatus> status) {
 
-        static Cluster of(RegisteredCluster cluster, LocalNode node, Topology topology) {
+        static Cluster of(RegisteredCluster cluster, LocalNode node, LiveController controller) {
             return new Cluster(
                     cluster.alias(),
                     node.state().isBlank(cluster),
                     cluster.policy().isAutomatic(),
-                    topology.status(cluster.alias()));
+                    controller.status(cluster.alias()));
         }
     }
 

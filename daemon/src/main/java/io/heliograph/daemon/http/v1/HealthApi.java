@@ -3,7 +3,7 @@ package io.heliograph.daemon.http.v1;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.ha.rules.FormerMasters;
 import io.heliograph.daemon.ha.rules.ReadTraffic;
-import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -22,7 +22,7 @@ import java.util.Set;
  * Health checks and metrics of this node, and the checks for proxies whether a server is the master or a usable replica. A store that is down does
  * not make the node unhealthy.
  */
-public record HealthApi(LocalNode node, Topology topology, Metrics metrics) {
+public record HealthApi(LocalNode node, LiveController controller, Metrics metrics) {
 
     /** A node counts as isolated after this many election timeouts without a quorum. */
     private static final int ELECTIONS = 10;
@@ -87,7 +87,7 @@ public record HealthApi(LocalNode node, Topology topology, Metrics metrics) {
         String problem = ReadTraffic.problem(
                 cluster,
                 asked,
-                topology.view(cluster),
+                controller.view(cluster),
                 FormerMasters.draining(node.state(), cluster, now),
                 maxLagMillis,
                 now);

@@ -11,7 +11,7 @@ import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.Readiness;
-import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * {@code GET /v1/overview}: one row for each cluster, problems first, with every verdict that the web page shows. The node searches,
  * sorts and limits the rows, so that the response stays small however many clusters there are.
  */
-public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, Topology topology) {
+public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, LiveController controller) {
 
     private static final int DEFAULT_ROWS = 100;
 
@@ -167,7 +167,7 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
         // the headline and the rows rest on the same status of each cluster
         Map<String, Headline.Cluster> states = new HashMap<>();
         Function<RegisteredCluster, Headline.Cluster> stateOf = cluster ->
-                states.computeIfAbsent(cluster.alias(), alias -> Headline.Cluster.of(cluster, node, topology));
+                states.computeIfAbsent(cluster.alias(), alias -> Headline.Cluster.of(cluster, node, controller));
         List<Headline.Cluster> current =
                 node.caughtUp().getAsBoolean() ? all.stream().map(stateOf).toList() : List.of();
         String search = request.query("search").orElse("").strip().toLowerCase(Locale.ROOT);
@@ -193,7 +193,7 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
                 .put("denied", denial(caller, null))
                 .put("pausedUntil", ClusterJson.deadline(node.state().pausedUntil()));
         node.addAge(json);
-        json.set("status", new StatusApi(node, nodes, topology).status(statuses, current, 0));
+        json.set("status", new StatusApi(node, nodes, controller).status(statuses, current, 0));
         ArrayNode severities = json.putArray("nodes");
         for (Member member : members) {
             ObjectNode stores = severities
@@ -209,7 +209,8 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, To
         List<Row> shown = rows.stream().limit(limit).toList();
         Map<String, Map<HostPort, Integer>> lags = shown.isEmpty()
                 ? Map.of()
-                : topology.lags(shown.stream().map(row -> row.cluster().alias()).toList());
+                : controller.lags(
+                        shown.stream().map(row -> row.cluster().alias()).toList());
         List<String> waiting = node.state().clusters().waiting().stream()
                 .filter(alias -> alias.toLowerCase(Locale.ROOT).contains(search))
                 .toList();

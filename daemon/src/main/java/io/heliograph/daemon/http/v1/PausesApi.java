@@ -93,7 +93,7 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
         if (!request.body().isBlank()) {
             Json.body(request.body(), List.of());
         }
-        List<String> held = json.topology().statuses().entrySet().stream()
+        List<String> held = json.controller().statuses().entrySet().stream()
                 .filter(each -> each.getValue().awaitsFailoverLimit())
                 .map(Map.Entry::getKey)
                 .sorted()

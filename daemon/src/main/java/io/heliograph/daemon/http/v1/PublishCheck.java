@@ -5,7 +5,7 @@ import io.heliograph.command.RoleState;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.masters.WriteOutcome;
@@ -46,13 +46,13 @@ public final class PublishCheck {
     }
 
     private final LocalNode node;
-    private final Topology topology;
+    private final LiveController controller;
     private final WriteService service;
     private final GroupQuery<Target, Finding> query;
 
-    public PublishCheck(LocalNode node, Topology topology, WriteService service) {
+    public PublishCheck(LocalNode node, LiveController controller, WriteService service) {
         this.node = node;
-        this.topology = topology;
+        this.controller = controller;
         this.service = service;
         this.query = new GroupQuery<>(
                 node.log(), "probe", new GroupQuery.Type<>() {}, new GroupQuery.Type<>() {}, this::probe);
@@ -156,7 +156,7 @@ public final class PublishCheck {
     private CompletableFuture<Finding> probe(Target target) {
         return monitoring(target.alias())
                 .filter(monitoring -> monitoring.servers().contains(target.server())
-                        && topology.kinds().contains(monitoring.kind()))
+                        && controller.kinds().contains(monitoring.kind()))
                 .map(monitoring -> probe(monitoring.kind(), target.server()))
                 .orElse(CompletableFuture.completedFuture(Finding.UNKNOWN));
     }
@@ -165,7 +165,8 @@ public final class PublishCheck {
     private CompletableFuture<Finding> probe(Monitoring.Kind kind, HostPort server) {
         CompletableFuture<Finding> timeout = new CompletableFuture<Finding>()
                 .completeOnTimeout(Finding.UNREACHABLE, PROBE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-        return topology.find(kind, List.of(), List.of(server), List.of())
+        return controller
+                .find(kind, List.of(), List.of(server), List.of())
                 .thenApply(
                         found -> finding(Objects.requireNonNull(found.servers().get(server))))
                 .applyToEither(timeout, finding -> finding);

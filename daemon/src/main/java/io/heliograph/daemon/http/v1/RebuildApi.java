@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Rebuild;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.rules.RebuildCheck;
-import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
  * {@code POST /v1/clusters/{alias}/rebuild}: begins to replace the data of a server. That can take hours, so the response does not wait: the
  * client follows {@code rebuilds} in the cluster.
  */
-public record RebuildApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes) {
+public record RebuildApi(LocalNode node, LiveController controller, WriteService service, WriteHandler writes) {
 
     private static final List<String> FIELDS =
             List.of("server", "donor", "method", "discardErrant", "expectedErrant", "dryRun");
@@ -52,7 +52,8 @@ public record RebuildApi(LocalNode node, Topology topology, WriteService service
         ClustersApi.requireMonitored(node, alias, server);
         ClustersApi.requireMonitored(node, alias, options.donor());
         RegisteredCluster cluster = node.cluster(alias);
-        RebuildCheck check = topology.planner()
+        RebuildCheck check = controller
+                .planner()
                 .checkRebuild(cluster, server, options)
                 .orElseThrow(
                         () -> HttpProblem.conflict(

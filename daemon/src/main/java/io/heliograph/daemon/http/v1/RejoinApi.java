@@ -7,7 +7,7 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.rules.RejoinCheck;
-import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -27,7 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** {@code POST /v1/clusters/{alias}/rejoin}: asks the leader to attach a server to the master, and waits for the result. */
-public record RejoinApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes) {
+public record RejoinApi(LocalNode node, LiveController controller, WriteService service, WriteHandler writes) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
@@ -98,7 +98,8 @@ public record RejoinApi(LocalNode node, Topology topology, WriteService service,
     }
 
     private ClusterView read(RegisteredCluster cluster) {
-        return topology.planner()
+        return controller
+                .planner()
                 .read(cluster)
                 .orElseThrow(
                         () -> HttpProblem.conflict(

@@ -116,7 +116,7 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
         String operation = (wanted.isFailover() ? "the failover of " : "the switchover of ") + alias;
         long maxLost = Fields.number(body, "maxLostTransactions", 0).orElse(Long.MAX_VALUE);
         boolean isDryRun = DryRuns.isRequested(request, body);
-        Plan plan = clusters.topology().planner().plan(cluster, wanted);
+        Plan plan = clusters.controller().planner().plan(cluster, wanted);
         ObjectNode json = describe(cluster, plan);
         if (isDryRun) {
             return CompletableFuture.completedFuture(
@@ -164,7 +164,7 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
     private boolean isPostPromoteDue(@Nullable Reparent reparent) {
         return reparent != null
                 && reparent.phase() == Reparent.Phase.REPOINTING
-                && clusters.topology().isConfigured(Hook.POST_PROMOTE)
+                && clusters.controller().isConfigured(Hook.POST_PROMOTE)
                 && !reparent.has(Reparent.Fact.SKIPS_HOOKS)
                 && reparent.progress().postPromoteFailure() == null;
     }

@@ -9,8 +9,8 @@ import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.Checklist;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
-import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record SettingsApi(
         LocalNode node,
-        Topology topology,
+        LiveController controller,
         WriteService service,
         WriteHandler writes,
         ClusterJson json,
@@ -228,7 +228,7 @@ public record SettingsApi(
 
     /** @throws HttpProblem 409 if the change turns a setting on that needs a hook which this node lacks */
     void checkHooks(FailoverPolicy current, FailoverPolicy next) {
-        if (next.isAutoRebuild() && !current.isAutoRebuild() && !topology.isConfigured(Hook.PRE_REBUILD)) {
+        if (next.isAutoRebuild() && !current.isAutoRebuild() && !controller.isConfigured(Hook.PRE_REBUILD)) {
             throw HttpProblem.conflict("--auto-rebuild needs a hook that saves errant transactions, and node "
                     + node.id() + " has none; set hooks.pre-rebuild on every node");
         }
@@ -239,7 +239,7 @@ public record SettingsApi(
         if (!(outcome instanceof WriteOutcome.Committed done)) {
             return outcome;
         }
-        return done.with(topology.doctor().check(node.cluster(alias), true).checks().stream()
+        return done.with(controller.doctor().check(node.cluster(alias), true).checks().stream()
                 .filter(check -> check.need() == Checklist.Need.REBUILD
                         && (check.state() == Checklist.State.MISSING || check.state() == Checklist.State.WARNING))
                 .limit(1)
@@ -259,8 +259,8 @@ public record SettingsApi(
 
     private WriteOutcome enableAutoFailover(RegisteredCluster cluster, ClusterSettings next, boolean isForced) {
         List<String> problems = new ArrayList<>();
-        try (NamedServers.Request unused = topology.named().name(cluster.alias(), next.kind(), next.servers())) {
-            WriteOutcome outcome = topology.planner().enableAutoFailover(cluster, next, isForced, service, problems);
+        try (NamedServers.Request unused = controller.named().name(cluster.alias(), next.kind(), next.servers())) {
+            WriteOutcome outcome = controller.planner().enableAutoFailover(cluster, next, isForced, service, problems);
             if (outcome instanceof WriteOutcome.Refused refused && !problems.isEmpty()) {
                 throw new HttpProblem(ProblemKind.CONFLICT, refused.message(), problems);
             }
@@ -270,7 +270,7 @@ public record SettingsApi(
 
     /** Warns if this node has no login, if it cannot log in to any server, or if its account accepts the password from any host. */
     private List<String> loginWarnings(String alias, ClusterSettings settings, Collection<ProbeResult> probes) {
-        if (!topology.kinds().contains(settings.kind())) {
+        if (!controller.kinds().contains(settings.kind())) {
             return List.of("node " + node.id() + " cannot monitor these servers: set topology."
                     + settings.kind().name().toLowerCase(Locale.ROOT)
                     + " in its configuration (docs/how-to/monitoring.md)");
@@ -291,11 +291,12 @@ public record SettingsApi(
 
     /** Probes servers that an administrator has just named; empty if this node has no login. */
     private Collection<ProbeResult> probe(String alias, Monitoring.Kind kind, List<HostPort> servers) {
-        if (!topology.kinds().contains(kind)) {
+        if (!controller.kinds().contains(kind)) {
             return List.of();
         }
-        try (NamedServers.Request unused = topology.named().name(alias, kind, servers)) {
-            return topology.find(kind, List.of(), servers, List.of())
+        try (NamedServers.Request unused = controller.named().name(alias, kind, servers)) {
+            return controller
+                    .find(kind, List.of(), servers, List.of())
                     .join()
                     .servers()
                     .values();

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * The settings that one request changes. Whatever the request does not name keeps its value, so applying a patch twice has the effect of
  * applying it once.
  *
- * @param body has only fields of {@link #FIELDS} that matter here; others are ignored
+ * @param body the JSON body of the request. The patch reads the fields in {@link #FIELDS}; the caller has rejected unknown ones
  * @param added servers to monitor in addition to the current ones
  */
 record SettingsPatch(ObjectNode body, List<HostPort> added) {

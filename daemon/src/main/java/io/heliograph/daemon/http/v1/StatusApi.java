@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.daemon.ha.model.Blocker;
-import io.heliograph.daemon.ha.runtime.Topology;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /** {@code GET /v1/status}: the {@link Headline}, all problems, and the nodes that they were found in. */
-public record StatusApi(LocalNode node, NodesApi nodes, Topology topology) {
+public record StatusApi(LocalNode node, NodesApi nodes, LiveController controller) {
 
     public void addTo(Router router) {
         router.addAsync("GET", "/v1/status", request -> {
@@ -67,7 +67,7 @@ public record StatusApi(LocalNode node, NodesApi nodes, Topology topology) {
     private List<Headline.Cluster> clusters() {
         return node.caughtUp().getAsBoolean()
                 ? node.state().clusters().all().stream()
-                        .map(cluster -> Headline.Cluster.of(cluster, node, topology))
+                        .map(cluster -> Headline.Cluster.of(cluster, node, controller))
                         .toList()
                 : List.of();
     }

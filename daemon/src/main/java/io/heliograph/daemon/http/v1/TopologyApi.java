@@ -14,8 +14,8 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.Candidates.Candidate;
 import io.heliograph.daemon.ha.rules.ErrantTransactions;
+import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
-import io.heliograph.daemon.ha.runtime.Topology;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -43,7 +43,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The servers of monitored clusters: shows the nodes' probe results, discovers servers, and verifies promotions by other tools. */
-public record TopologyApi(LocalNode node, Topology topology, WriteService service, WriteHandler writes) {
+public record TopologyApi(LocalNode node, LiveController controller, WriteService service, WriteHandler writes) {
 
     /** A hook gets its response this long before its report expires, so that the condition still refers to it. */
     private static final Duration HOOK_MARGIN = Duration.ofMillis(500);
@@ -61,15 +61,16 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
         List<HostPort> from = Fields.addresses(body, "servers").orElse(List.of());
         List<HostPort> monitored = Fields.addresses(body, "monitored").orElse(List.of());
         List<HostPort> allowed = Fields.addresses(body, "allowed").orElse(List.of());
-        if (!topology.kinds().contains(kind)) {
+        if (!controller.kinds().contains(kind)) {
             throw HttpProblem.badRequest("node " + node.id() + " has no login for "
                     + kind.name().toLowerCase(Locale.ROOT) + ": see topology in its configuration");
         }
         List<HostPort> all =
                 Stream.of(from, monitored, allowed).flatMap(List::stream).toList();
         NamedServers.Request named =
-                topology.named().name(Json.text(body, "alias").orElse(""), kind, all);
-        return topology.find(kind, from, monitored, allowed)
+                controller.named().name(Json.text(body, "alias").orElse(""), kind, all);
+        return controller
+                .find(kind, from, monitored, allowed)
                 .whenComplete((found, failure) -> named.close())
                 .thenApply(found -> {
                     ObjectNode json = Json.object();
@@ -108,7 +109,7 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
         Monitoring monitoring = monitored(alias);
         ClustersApi.checkOwnership(request, service, alias, master);
         long generation = Fields.generation(body);
-        if (!topology.kinds().contains(monitoring.kind())) {
+        if (!controller.kinds().contains(monitoring.kind())) {
             throw new HttpProblem(
                     ProblemKind.UNKNOWN_CLUSTER,
                     "node " + node.id() + " has no login to monitor '" + alias
@@ -116,14 +117,15 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
         }
         long end =
                 System.nanoTime() + Controller.HOOK_VALIDITY.minus(HOOK_MARGIN).toNanos();
-        topology.reportPromotion(alias, master);
+        controller.reportPromotion(alias, master);
         return Polling.await(end, 50, () -> isSettled(alias, master, generation))
                 .thenApplyAsync(published -> published
                         // records the generation, and republishes changed IP addresses
                         ? writes.write(request, () -> confirm(request, alias, master, generation))
                                 .join()
                         : node.log().status().hasQuorum()
-                                ? ProblemKind.NOT_PUBLISHED.response(topology.status(alias)
+                                ? ProblemKind.NOT_PUBLISHED.response(controller
+                                        .status(alias)
                                         .map(ClusterStatus::verdict)
                                         .orElse("the cluster is no longer monitored"))
                                 : notAvailable());
@@ -136,7 +138,7 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
 
     /** Never changes the master: the write is rejected if another server was published in the meantime. */
     private WriteOutcome confirm(ApiRequest request, String alias, HostPort named, long generation) {
-        HostPort master = topology.canonical(alias, named);
+        HostPort master = controller.canonical(alias, named);
         return service.publish(
                 alias, master, false, master, generation, "", request.caller().nameInHistory());
     }
@@ -144,9 +146,10 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
     /** Whether the named master is published, or the generation is out of date. */
     private boolean isSettled(String alias, HostPort master, long generation) {
         RegisteredCluster cluster = node.cluster(alias);
-        boolean isPublished = cluster.master().address().equals(topology.canonical(alias, master))
+        boolean isPublished = cluster.master().address().equals(controller.canonical(alias, master))
                 && !node.state().isBlank(cluster)
-                && topology.status(alias)
+                && controller
+                        .status(alias)
                         .filter(status ->
                                 status.has(Condition.IDENTITY_CHANGED) || status.has(Condition.MISSING_TRANSACTIONS))
                         .isEmpty();
@@ -158,12 +161,12 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
         Monitoring monitoring = monitored(alias);
         RegisteredCluster cluster = node.cluster(alias);
         // nodes exchange neither variables nor relay log positions, so the details come from this node's probes
-        ClusterView own = ErrantTransactions.mark(cluster, topology.view(cluster));
-        return topology.reportsOfAll(Set.of(alias)).thenApply(reports -> {
+        ClusterView own = ErrantTransactions.mark(cluster, controller.view(cluster));
+        return controller.reportsOfAll(Set.of(alias)).thenApply(reports -> {
             ObjectNode json = Json.object();
             json.put("master", cluster.master().address().toString());
-            Headline.Cluster shown = Headline.Cluster.of(cluster, node, topology);
-            new ClusterJson(node, topology).addState(cluster, shown.status(), json);
+            Headline.Cluster shown = Headline.Cluster.of(cluster, node, controller);
+            new ClusterJson(node, controller).addState(cluster, shown.status(), json);
             json.set("health", OverviewApi.health(shown).json());
             json.set("failover", OverviewApi.failover(shown).json());
             ClusterJson.addOperation(cluster, json);
@@ -171,7 +174,7 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
             reports.forEach((member, report) ->
                     byNode.put(member.id(), report.clusters().getOrDefault(alias, Map.of())));
             ArrayNode servers = json.putArray("servers");
-            ClusterView merged = Topology.merge(cluster, byNode.values());
+            ClusterView merged = LiveController.merge(cluster, byNode.values());
             Candidates candidates = Candidates.forSwitchover(cluster, merged, System.currentTimeMillis());
             for (HostPort server : monitoring.servers()) {
                 ProbeResult probe = merged.isAlias(server)
@@ -273,7 +276,7 @@ public record TopologyApi(LocalNode node, Topology topology, WriteService servic
         ObjectNode json = Json.object().put("server", server.toString());
         json.put("eligible", candidates.eligible().contains(server));
         json.put("blocker", candidates.get(server).map(Candidate::blocker).orElse(""));
-        json.put("known", cluster.monitoring().orElseThrow().eligible().contains(server));
+        json.put("known", cluster.monitoring().orElseThrow().lastReplicas().contains(server));
         Integer lag = byNode.values().stream()
                 .flatMap(report -> Stream.ofNullable(report.get(server)))
                 .filter(ProbeResult::isReachable)

@@ -300,7 +300,7 @@ class HostileServerTest {
         try (DatabaseProbe probe = probe(false)) {
             assertThat(probe.probeOnce(new HostPort("127.0.0.1", server.getLocalPort()))
                             .join()
-                            .run())
+                            .runId())
                     .hasSize(300);
         }
     }

@@ -111,13 +111,13 @@ class MonitorTest {
 
     private Report report(Set<String> aliases) {
         Map<HostPort, ProbeResult> servers = new HashMap<>();
-        observed.forEach((server, each) -> servers.put(server, each.with(memory.of(server, node.moment()))));
+        observed.forEach((server, each) -> servers.put(server, each.withHistory(memory.of(server, node.moment()))));
         Map<String, Map<HostPort, ProbeResult>> clusters = new HashMap<>();
         aliases.forEach(alias -> clusters.put(alias, servers));
         clusters.computeIfPresent(
                 malformed,
                 (alias, valid) -> Map.of(
-                        DB1, valid.get(DB1), DB2, valid.get(DB2).with((ServerStatus) null), DB3, valid.get(DB3)));
+                        DB1, valid.get(DB1), DB2, valid.get(DB2).withStatus((ServerStatus) null), DB3, valid.get(DB3)));
         return new Report(
                 Set.of(Monitoring.Kind.MYSQL),
                 differences,
@@ -537,18 +537,18 @@ class MonitorTest {
         assertThat(isBlank()).isTrue();
     }
 
-    private static ServerStatus server(String id, String run, int starts, String position, int replicas) {
-        return TestServers.server(id, run, starts, 0, GtidSet.parse(position), GtidSet.NONE, "", replicas);
+    private static ServerStatus server(String id, String runId, int starts, String position, int replicas) {
+        return TestServers.server(id, runId, starts, 0, GtidSet.parse(position), GtidSet.NONE, "", replicas);
     }
 
-    private static ProbeResult restarted(String run, int starts, String position) {
-        return ProbeResult.reachable(true, null, false).with(server("1", run, starts, position, 0));
+    private static ProbeResult restarted(String runId, int starts, String position) {
+        return ProbeResult.reachable(true, null, false).withStatus(server("1", runId, starts, position, 0));
     }
 
     @Test
     void when_an_empty_server_starts_at_the_masters_address_then_its_keys_stay_empty() {
         observed = Map.of(
-                DB1, ProbeResult.reachable(true, null, false).with(server("1", "run", 7, "0-1:1-9", 2)),
+                DB1, ProbeResult.reachable(true, null, false).withStatus(server("1", "run", 7, "0-1:1-9", 2)),
                 DB2, ProbeResult.reachable(false, DB1, true),
                 DB3, ProbeResult.reachable(false, DB1, true));
         rounds(3);
@@ -638,14 +638,14 @@ class MonitorTest {
     void when_the_master_is_dead_before_the_election_then_the_new_leader_remembers_what_the_servers_had() {
         ProbeResult replica = ProbeResult.reachable(false, DB1, true);
         observed = Map.of(
-                DB1, ProbeResult.reachable(true, null, false).with(status("1", "0-1:1-5")),
-                DB2, replica.with(status("2", "0-1:1-5")),
-                DB3, replica.with(status("3", "0-1:1-5")));
+                DB1, ProbeResult.reachable(true, null, false).withStatus(status("1", "0-1:1-5")),
+                DB2, replica.withStatus(status("2", "0-1:1-5")),
+                DB3, replica.withStatus(status("3", "0-1:1-5")));
         rounds(3);
         observed = Map.of(
-                DB1, ProbeResult.reachable(true, null, false).with(status("1", "0-1:1-9")),
-                DB2, replica.with(status("2", "0-1:1-9")),
-                DB3, replica.with(status("3", "0-1:1-9")));
+                DB1, ProbeResult.reachable(true, null, false).withStatus(status("1", "0-1:1-9")),
+                DB2, replica.withStatus(status("2", "0-1:1-9")),
+                DB3, replica.withStatus(status("3", "0-1:1-9")));
         rounds(3);
         node.setLeader(false);
         killMaster();

@@ -14,7 +14,7 @@ public final class TestServers {
     /** Parameters as in {@link ServerStatus}. */
     public static ServerStatus server(
             String id,
-            String run,
+            String runId,
             int starts,
             int timeline,
             GtidSet position,
@@ -22,15 +22,15 @@ public final class TestServers {
             String received,
             int replicas) {
         return new ServerStatus(
-                id, run, starts, timeline, position, history, received, replicas, false, List.of(), List.of(),
+                id, runId, starts, timeline, position, history, received, replicas, false, List.of(), List.of(),
                 List.of(), List.of(), null, Map.of());
     }
 
-    public static ServerStatus server(String id, String run, String position, int replicas) {
-        return server(id, run, 0, 0, GtidSet.parse(position), GtidSet.NONE, "", replicas);
+    public static ServerStatus server(String id, String runId, String position, int replicas) {
+        return server(id, runId, 0, 0, GtidSet.parse(position), GtidSet.NONE, "", replicas);
     }
 
-    public static ServerStatus role(boolean isWritable, String id, String run, Source... sources) {
-        return server(id, run, "", -1).with(isWritable, List.of(sources));
+    public static ServerStatus role(boolean isWritable, String id, String runId, Source... sources) {
+        return server(id, runId, "", -1).with(isWritable, List.of(sources));
     }
 }

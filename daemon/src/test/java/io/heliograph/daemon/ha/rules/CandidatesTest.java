@@ -31,7 +31,7 @@ class CandidatesTest {
 
     private final Map<HostPort, ProbeResult> view = new HashMap<>(Map.of(
             MASTER,
-            ProbeResult.reachable(true, null, false).with(ServerStatus.of("one", "a", GtidSet.parse(WRITTEN))),
+            ProbeResult.reachable(true, null, false).withStatus(ServerStatus.of("one", "a", GtidSet.parse(WRITTEN))),
             REPLICA,
             replica("two", WRITTEN, 0),
             OTHER,
@@ -40,7 +40,8 @@ class CandidatesTest {
     private static ProbeResult replica(String id, String transactions, int lagSeconds) {
         Source source = new Source("one", "db1", 3306, true, true, true, lagSeconds, GtidSet.parse(transactions), "");
         return ProbeResult.reachable(false, MASTER, true)
-                .with(ServerStatus.of(id, "b", GtidSet.parse(transactions)).with(false, List.of(source)));
+                .withStatus(
+                        ServerStatus.of(id, "b", GtidSet.parse(transactions)).with(false, List.of(source)));
     }
 
     private Candidate evaluate(List<HostPort> noPromote) {
@@ -102,7 +103,8 @@ class CandidatesTest {
     @Test
     void when_a_replica_does_not_replicate_from_the_master_then_it_is_blocked() {
         expect(
-                at -> ProbeResult.reachable(false, null, false).with(at.server().with(false, List.of())),
+                at -> ProbeResult.reachable(false, null, false)
+                        .withStatus(at.server().with(false, List.of())),
                 "does not replicate from db1:3306",
                 Condition.REPLICATION_STOPPED);
     }
@@ -112,7 +114,7 @@ class CandidatesTest {
         Source stopped = new Source("one", "db1", 3306, false, true, false, -1, GtidSet.NONE, "");
         expect(
                 at -> ProbeResult.reachable(false, MASTER, false)
-                        .with(at.server().with(false, List.of(stopped))),
+                        .withStatus(at.server().with(false, List.of(stopped))),
                 "replication has stopped",
                 Condition.REPLICATION_STOPPED);
     }
@@ -122,7 +124,7 @@ class CandidatesTest {
     void when_the_master_is_dead_then_a_replica_with_a_stopped_applier_is_eligible() {
         Source stopped = new Source("one", "db1", 3306, false, true, false, -1, GtidSet.parse(WRITTEN), "");
         view.computeIfPresent(REPLICA, (server, at) -> ProbeResult.reachable(false, MASTER, false)
-                .with(at.server().with(false, List.of(stopped))));
+                .withStatus(at.server().with(false, List.of(stopped))));
         assertThat(evaluate(List.of()).isEligible()).isFalse();
         view.remove(MASTER);
         assertThat(evaluate(List.of()).isEligible()).isTrue();
@@ -161,7 +163,7 @@ class CandidatesTest {
                 List.of("waits 60 s"),
                 null,
                 Map.of());
-        view.computeIfPresent(REPLICA, (server, at) -> at.with(slow));
+        view.computeIfPresent(REPLICA, (server, at) -> at.withStatus(slow));
         FailoverPolicy automatic = FailoverPolicy.lossless(new SemiSync(List.of(), 1, 0), List.of());
         for (FailoverPolicy policy : List.of(FailoverPolicy.NONE, automatic)) {
             RegisteredCluster cluster = new RegisteredCluster(

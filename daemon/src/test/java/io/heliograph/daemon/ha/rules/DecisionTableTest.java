@@ -117,8 +117,8 @@ class DecisionTableTest {
         return new HostPort("db" + number, 3306);
     }
 
-    private static ServerStatus status(String run, String position, int replicas) {
-        return TestServers.server("id", run, position, replicas);
+    private static ServerStatus status(String runId, String position, int replicas) {
+        return TestServers.server("id", runId, position, replicas);
     }
 
     private static ClusterView view(String servers) {
@@ -131,10 +131,10 @@ class DecisionTableTest {
             boolean isCopy = text.contains("c");
             boolean isEmpty = text.contains("o");
             boolean isOther = text.contains("e");
-            String run = "run " + text.charAt(0);
-            ServerStatus had = status(run, "origin:1-9", 0);
+            String runId = "run " + text.charAt(0);
+            ServerStatus had = status(runId, "origin:1-9", 0);
             ServerStatus status = status(
-                    text.contains("n") || isOther || isEmpty ? "second " + run : run,
+                    text.contains("n") || isOther || isEmpty ? "second " + runId : runId,
                     isEmpty ? "" : isOther ? "other:1-2" : "origin:1-9",
                     text.contains("u") ? 1 : 0);
             ProbeResult probeResult =
@@ -145,13 +145,13 @@ class DecisionTableTest {
                                         isWritable,
                                         source < 0 ? null : server(text.charAt(source + 1)),
                                         text.contains("+"))
-                                .with(status);
+                                .withStatus(status);
                     };
             long stopped = isAlive ? 0 : 9_000;
             long left = isCopy ? 30_000 : isWritable ? 5_000 : 0;
             all.put(
                     server(text.charAt(0)),
-                    probeResult.with(new ServerHistory(
+                    probeResult.withHistory(new ServerHistory(
                             isMaster ? had : ServerStatus.UNKNOWN,
                             isMaster ? ServerStatus.UNKNOWN : had,
                             isMaster ? stopped : ServerHistory.NEVER,
@@ -209,7 +209,7 @@ class DecisionTableTest {
         ServerStatus replica = TestServers.server("id", "run 2", 0, 0, GtidSet.NONE, GtidSet.NONE, "log 7", 0)
                 .with(false, List.of(broken));
         view.servers()
-                .put(server('2'), ProbeResult.reachable(false, MASTER, false).with(replica));
+                .put(server('2'), ProbeResult.reachable(false, MASTER, false).withStatus(replica));
         assertThat(Membership.isMasterDead(MASTER, Map.of(), view)).isFalse();
     }
 

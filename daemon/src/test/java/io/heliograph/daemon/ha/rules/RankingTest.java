@@ -36,7 +36,7 @@ class RankingTest {
         ServerStatus.Source source =
                 new ServerStatus.Source("one", "db1", 3306, false, true, true, lagSeconds, gtids, "");
         return ProbeResult.reachable(false, MASTER, false)
-                .with(new ServerStatus(
+                .withStatus(new ServerStatus(
                         "",
                         "",
                         0,

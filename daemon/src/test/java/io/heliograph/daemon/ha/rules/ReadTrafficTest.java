@@ -33,14 +33,14 @@ class ReadTrafficTest {
     private static final long MAINTENANCE_UNTIL = 1_000;
 
     private final Map<HostPort, ProbeResult> view = new HashMap<>(Map.of(
-            DB1, ProbeResult.reachable(true, null, false).with(ServerStatus.of("one", "a", WRITTEN)),
+            DB1, ProbeResult.reachable(true, null, false).withStatus(ServerStatus.of("one", "a", WRITTEN)),
             DB2, replica("two", DB1, WRITTEN, true, 5),
             DB3, replica("three", DB2, WRITTEN, true, 0)));
 
     private static ProbeResult replica(String id, HostPort from, GtidSet gtids, boolean isApplying, int lagSeconds) {
         Source source = new Source("", from.host(), from.port(), true, true, isApplying, lagSeconds, WRITTEN, "");
         return ProbeResult.reachable(false, from, true)
-                .with(ServerStatus.of(id, "b", gtids).with(false, List.of(source)));
+                .withStatus(ServerStatus.of(id, "b", gtids).with(false, List.of(source)));
     }
 
     private String problem(HostPort server, long millis) {
@@ -72,7 +72,8 @@ class ReadTrafficTest {
                 Arguments.of(replica("two", DB1, WRITTEN, true, 6), "is 6 s behind"),
                 Arguments.of(replica("two", DB1, WRITTEN, true, -1), "has an unknown replication lag"),
                 Arguments.of(replica("two", DB1, WRITTEN, false, 0), "does not replicate"),
-                Arguments.of(ProbeResult.reachable(false, DB1, false).with(healthy.server()), "does not replicate"),
+                Arguments.of(
+                        ProbeResult.reachable(false, DB1, false).withStatus(healthy.server()), "does not replicate"),
                 Arguments.of(ProbeResult.reachable(true, null, false), "does not replicate"),
                 Arguments.of(
                         replica("two", DB1, GtidSet.parse("one:1-100,two:1"), true, 0),

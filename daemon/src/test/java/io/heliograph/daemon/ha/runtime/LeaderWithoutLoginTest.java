@@ -25,9 +25,9 @@ class LeaderWithoutLoginTest {
     void when_only_the_last_node_has_a_login_then_the_leader_transfers_leadership_to_that_one() throws Exception {
         DatabaseProbe probe = DatabaseProbe.mysql(server -> null, server -> null, Duration.ofSeconds(1));
         try (Trio trio = new Trio();
-                Topology first = topology(trio.dc1, Map.of());
-                Topology second = topology(trio.dc2, Map.of());
-                Topology third = topology(trio.dc3, Map.of(Monitoring.Kind.MYSQL, probe))) {
+                LiveController first = topology(trio.dc1, Map.of());
+                LiveController second = topology(trio.dc2, Map.of());
+                LiveController third = topology(trio.dc3, Map.of(Monitoring.Kind.MYSQL, probe))) {
             trio.dc1.masters.add("orders", MASTER, true);
             trio.dc1.monitor("orders", Monitoring.Kind.MYSQL, List.of(MASTER, new HostPort("127.0.0.1", 2)));
             trio.dc1.setPolicy(FailoverPolicy.asynchronous(5_000, List.of()));
@@ -39,12 +39,12 @@ class LeaderWithoutLoginTest {
         }
     }
 
-    private static Topology topology(TestNode node, Map<Monitoring.Kind, DatabaseProbe> probes) {
-        return new Topology(
+    private static LiveController topology(TestNode node, Map<Monitoring.Kind, DatabaseProbe> probes) {
+        return new LiveController(
                 node.log,
                 node.state.machine(),
                 node.masters,
-                new Topology.Settings(
+                new LiveController.Settings(
                         "dc1",
                         probes,
                         probes::keySet,

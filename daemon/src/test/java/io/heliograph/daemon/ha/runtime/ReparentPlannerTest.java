@@ -86,11 +86,11 @@ class ReparentPlannerTest {
     }
 
     private Plan switchover(@Nullable FakeDatabase to) {
-        return node.topology.planner().plan(cluster(), Request.switchover(address(to), Set.of(), "test"));
+        return node.controller.planner().plan(cluster(), Request.switchover(address(to), Set.of(), "test"));
     }
 
     private Plan failover(@Nullable FakeDatabase to, boolean isForced) {
-        return node.topology.planner().plan(cluster(), Request.failover(address(to), isForced, "test"));
+        return node.controller.planner().plan(cluster(), Request.failover(address(to), isForced, "test"));
     }
 
     private static @Nullable HostPort address(@Nullable FakeDatabase database) {
@@ -160,7 +160,7 @@ class ReparentPlannerTest {
             RegisteredCluster users =
                     node.state.machine().state().clusters().get("users").orElseThrow();
 
-            Plan plan = node.topology.planner().plan(users, Request.switchover(replica.address(), Set.of(), ""));
+            Plan plan = node.controller.planner().plan(users, Request.switchover(replica.address(), Set.of(), ""));
 
             assertThat(plan.blockers())
                     .filteredOn(blocker -> blocker.kind() == Kind.UNSUPPORTED_VERSION)
@@ -356,7 +356,7 @@ class ReparentPlannerTest {
     void when_commits_on_the_master_are_blocked_then_a_manual_failover_promotes_a_replica() {
         one.areCommitsBlocked = true;
         await().atMost(SOON)
-                .until(() -> node.topology.status("orders").orElseThrow().condition() == Condition.WRITES_BLOCKED);
+                .until(() -> node.controller.status("orders").orElseThrow().condition() == Condition.WRITES_BLOCKED);
         assertThat(switchover(two).problems()).singleElement().asString().endsWith("run heliograph failover orders");
         assertPromotes(failover(two, false), two);
         assertThat(one.readOnly).isTrue();
@@ -366,7 +366,7 @@ class ReparentPlannerTest {
     void when_the_master_responds_with_errors_then_a_failover_needs_force() {
         one.fault = sql -> "error: too many connections";
         await().atMost(SOON)
-                .until(() -> node.topology
+                .until(() -> node.controller
                                 .report("orders")
                                 .getOrDefault(one.address(), ProbeResult.NOT_PROBED)
                                 .state()
@@ -395,7 +395,7 @@ class ReparentPlannerTest {
                         Monitoring.Kind.MYSQL,
                         databases.stream().map(FakeDatabase::address).toList())
                 .withPolicy(FailoverPolicy.asynchronous(maxDataLossMillis, noPromote));
-        return node.topology.planner().enableAutoFailover(cluster(), next, false, node.masters, problems);
+        return node.controller.planner().enableAutoFailover(cluster(), next, false, node.masters, problems);
     }
 
     private List<String> problems(List<HostPort> noPromote, long maxDataLossMillis) {
@@ -448,7 +448,7 @@ class ReparentPlannerTest {
         assertThat(statements).anyMatch(sql -> sql.endsWith("= 86400000, global rpl_semi_sync_master_enabled = 1"));
         assertThat(cluster().policy().semiSync().servers()).hasSize(3);
         assertThat(cluster().roles().isProtected()).isTrue();
-        assertThat(node.topology.assess("orders")).containsInstanceOf(Readiness.Ready.class);
+        assertThat(node.controller.assess("orders")).containsInstanceOf(Readiness.Ready.class);
         statements.clear();
         assertThat(problems(List.of(), 0)).isEmpty();
         assertThat(statements).isEmpty();
@@ -592,7 +592,7 @@ class ReparentPlannerTest {
                 new ClusterSettings(Monitoring.Kind.MYSQL, List.of(one.address(), two.address())).withPolicy(before);
 
         WriteOutcome outcome =
-                node.topology.planner().enableAutoFailover(cluster(), next, false, node.masters, new ArrayList<>());
+                node.controller.planner().enableAutoFailover(cluster(), next, false, node.masters, new ArrayList<>());
 
         assertThat(outcome).isInstanceOfSatisfying(WriteOutcome.Committed.class, done -> assertThat(done.warnings())
                 .singleElement()

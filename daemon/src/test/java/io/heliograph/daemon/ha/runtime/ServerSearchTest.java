@@ -33,9 +33,9 @@ class ServerSearchTest {
         answer("db2", false, "2", "second");
     }
 
-    private void answer(String host, boolean isWritable, String id, String run) {
+    private void answer(String host, boolean isWritable, String id, String runId) {
         Source[] sources = isWritable ? new Source[0] : new Source[] {Source.of("1", "db1", 3306, true)};
-        answers.put(host, CompletableFuture.completedFuture(TestServers.role(isWritable, id, run, sources)));
+        answers.put(host, CompletableFuture.completedFuture(TestServers.role(isWritable, id, runId, sources)));
     }
 
     @Test

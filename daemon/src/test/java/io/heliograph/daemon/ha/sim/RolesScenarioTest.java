@@ -562,7 +562,7 @@ class RolesScenarioTest extends Scenario {
         heliograph("failover orders --candidate " + db2.address());
         expectMaster(db2);
         expectCompletion();
-        assertThat(sim.cluster().roles().of(db1.address()).run()).isEmpty();
+        assertThat(sim.cluster().roles().of(db1.address()).runId()).isEmpty();
         db2.kill();
 
         db1.thaw();

@@ -185,14 +185,14 @@ final class SimRebuilds {
     private void begin(Copy copy) {
         SimServer server = copy.recipient;
         Rebuild.Erasure erasure = Objects.requireNonNull(copy.job.rebuild().erasure());
-        boolean isAsSeen = erasure.run().isEmpty()
+        boolean isAsSeen = erasure.runId().isEmpty()
                 ? server.state() == SimServer.State.KILLED
                 : server.isRunning()
                         && !server.isWritable()
                         && GtidSet.parse(erasure.gtids())
                                 .contains(server.status().allTransactions())
                         && (!copy.job.isClone()
-                                || erasure.run().equals(server.status().run()));
+                                || erasure.runId().equals(server.status().runId()));
         if (!isAsSeen || isCopying(server) || copy.isKilled()) {
             copy.end(CopyResult.Kind.OUTDATED, "the server has changed");
         } else if (!copy.reachesDonor() || outcome == CopyResult.Kind.REFUSED) {

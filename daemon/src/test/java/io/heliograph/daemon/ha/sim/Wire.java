@@ -18,7 +18,8 @@ final class Wire {
         Map<String, Map<HostPort, ProbeResult>> clusters = new HashMap<>();
         report.clusters().forEach((alias, servers) -> {
             Map<HostPort, ProbeResult> sent = new HashMap<>(servers);
-            sent.replaceAll((server, each) -> each.with(transmit(each.server())).with(GtidSet.NONE));
+            sent.replaceAll(
+                    (server, each) -> each.withStatus(transmit(each.server())).withErrant(GtidSet.NONE));
             clusters.put(alias, sent);
         });
         Map<String, MasterEvidence> evidence = new HashMap<>(report.deadMasters());
@@ -52,7 +53,7 @@ final class Wire {
     private static ServerStatus transmit(ServerStatus status) {
         return new ServerStatus(
                 status.id(),
-                status.run(),
+                status.runId(),
                 status.starts(),
                 status.timeline(),
                 status.position(),

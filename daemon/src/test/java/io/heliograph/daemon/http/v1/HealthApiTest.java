@@ -149,7 +149,7 @@ class HealthApiTest {
             await().atMost(Patience.seconds(20))
                     .until(() -> fresh.client.get(replica).status() == 200);
 
-            assertThat(fresh.topology.lags(List.of("orders", "unknown")))
+            assertThat(fresh.controller.lags(List.of("orders", "unknown")))
                     .isEqualTo(Map.of("orders", Map.of(two.address(), 7)));
             assertThat(fresh.client.get(replica + "?max-lag=5s").body()).endsWith(" is 7 s behind\n");
             assertThat(fresh.client.call("HEAD", replica + "?max-lag=5s", "").status())

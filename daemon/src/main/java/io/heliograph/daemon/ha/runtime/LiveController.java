@@ -48,9 +48,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any. {@link #status} and {@link #conditions} never block. The methods that query the controller wait for its event loop,
  * usually for less than a millisecond, and throw {@link CompletionException} if it is closed or does not reply within ten seconds.
  */
-public final class Topology implements AutoCloseable {
+public final class LiveController implements AutoCloseable {
 
-    /** @param dataCentre of this node
+    /**
+     * What the controller takes from this node's configuration.
+     *
+     * @param dataCentre of this node
      * @param probes connections to database servers by type
      * @param kinds the keys of {@code probes} that this node currently has a login for; it does not probe clusters of other types
      * @param replication the replication user for a cluster's alias; null for none
@@ -88,7 +91,7 @@ public final class Topology implements AutoCloseable {
      * @param undelivered the stores of this node that do not have a cluster's newest keys
      * @param undeliverable one line for each node or store of the group that would not receive a new master; may block
      */
-    public Topology(
+    public LiveController(
             ReplicatedLog log,
             StateMachine machine,
             WriteService writes,

@@ -70,7 +70,7 @@ class MySqlReleasesIT {
             for (MySqlServer replica : servers.subList(1, 3)) {
                 assertThat(replica.query("select concat(@@replica_net_timeout, ' ', heartbeat_interval)"
                                 + " from performance_schema.replication_connection_configuration"))
-                        .isEqualTo("4 2.000");
+                        .isEqualTo("4 0.250");
             }
 
             node.post(CLUSTER + "/switchover", Map.of("candidate", second.address()))

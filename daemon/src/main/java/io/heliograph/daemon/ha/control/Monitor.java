@@ -570,7 +570,8 @@ final class Monitor {
             boolean wasCritical = progress.diagnosis.verdict().condition().severity() == Severity.CRITICAL;
             return wasCritical ? verdict : HEALTHY;
         }
-        return context.isWithin(MAX_SETTLING, incompleteSince) ? HEALTHY : verdict;
+        boolean isNew = verdict.condition() != progress.diagnosis.verdict().condition();
+        return isNew && context.isWithin(MAX_SETTLING, incompleteSince) ? HEALTHY : verdict;
     }
 
     private static boolean isAboutToBeFenced(RegisteredCluster cluster, HostPort server, ClusterView view) {

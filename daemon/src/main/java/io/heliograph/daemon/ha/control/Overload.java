@@ -13,6 +13,9 @@ final class Overload {
     /** A master is probed at least every three seconds, and a probe times out after two. */
     static final Duration MAX_PROBE_GAP = Duration.ofSeconds(6);
 
+    /** Likewise for a replica, which is probed at least every nine seconds. */
+    static final Duration MAX_REPLICA_PROBE_GAP = Duration.ofSeconds(12);
+
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
     /** One stall of the process makes one check fail, and is no overload. */
@@ -33,7 +36,7 @@ final class Overload {
         return failedChecks >= FAILED_CHECKS;
     }
 
-    /** @param isAnyProbeLate whether a master has had no probe result for {@link #MAX_PROBE_GAP}, or a replica's has expired; asked once a second */
+    /** @param isAnyProbeLate whether a master has had no probe result for {@link #MAX_PROBE_GAP}, or a replica for its own limit; asked once a second */
     void tick(BooleanSupplier isAnyProbeLate) {
         if (!context.hasCome(checkAt)) {
             return;

@@ -168,7 +168,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         private final Map<Target, ProbeResult> observed = new HashMap<>();
 
         private long cachedVersion;
-        private @Nullable ReportedPromotion hook;
+        private @Nullable ReportedPromotion promotion;
         private @Nullable Difference difference;
         /** Whether the next tick must consider its servers, even out of turn. */
         private boolean isOverdue;
@@ -215,8 +215,8 @@ final class ProbeScheduler implements ClusterController.Probes {
         }
 
         @Nullable
-        ReportedPromotion validHook() {
-            return hook != null && context.isWithin(Controller.HOOK_VALIDITY, hook.at()) ? hook : null;
+        ReportedPromotion validPromotion() {
+            return promotion != null && context.isWithin(Controller.HOOK_VALIDITY, promotion.at()) ? promotion : null;
         }
     }
 
@@ -348,7 +348,7 @@ final class ProbeScheduler implements ClusterController.Probes {
 
     /** Whether so many clusters are unstable that this one is probed only in its turns, like a stable one. */
     private boolean isThrottled(Cluster cluster) {
-        return minInterval(cluster) >= turns * TICK.toNanos() && cluster.validHook() == null;
+        return minInterval(cluster) >= turns * TICK.toNanos() && cluster.validPromotion() == null;
     }
 
     @Override
@@ -412,7 +412,8 @@ final class ProbeScheduler implements ClusterController.Probes {
         for (Target target : cluster.servers) {
             boolean isLate = target.address.equals(cluster.registered.master().address())
                     ? hasNoResultWithin(gap, target.concludedAt, cluster)
-                    : hasNoResultWithin(ClusterView.FRESH, target.last == null ? null : target.last.at(), cluster);
+                    : hasNoResultWithin(
+                            Overload.MAX_REPLICA_PROBE_GAP, target.last == null ? null : target.last.at(), cluster);
             if (isLate) {
                 return true;
             }
@@ -490,7 +491,7 @@ final class ProbeScheduler implements ClusterController.Probes {
                     ? Math.min(normal, Math.max(URGENT_INTERVAL.toNanos(), urgency))
                     : normal;
             isUrgent = interval < normal;
-            if (cluster.validHook() == null) {
+            if (cluster.validPromotion() == null) {
                 interval = Math.max(interval, Math.min(stableInterval, minInterval(cluster)));
             }
         }
@@ -715,9 +716,9 @@ final class ProbeScheduler implements ClusterController.Probes {
             return false;
         }
         expedite(alias);
-        ReportedPromotion known = cluster.validHook();
+        ReportedPromotion known = cluster.validPromotion();
         if (known == null || isOwn || !known.isOwn()) {
-            cluster.hook = new ReportedPromotion(context.moment(), master, isOwn);
+            cluster.promotion = new ReportedPromotion(context.moment(), master, isOwn);
         }
         return true;
     }
@@ -741,9 +742,9 @@ final class ProbeScheduler implements ClusterController.Probes {
             if (isDifferent(alias, cluster)) {
                 differences.add(alias);
             }
-            ReportedPromotion hook = cluster.validHook();
-            if (hook != null && hook.isOwn()) {
-                context.runFor(alias, () -> named.put(alias, canonical(alias, hook.master())));
+            ReportedPromotion promotion = cluster.validPromotion();
+            if (promotion != null && promotion.isOwn()) {
+                context.runFor(alias, () -> named.put(alias, canonical(alias, promotion.master())));
             }
             if (requested.contains(alias)) {
                 context.runFor(alias, () -> results.put(alias, report(alias)));

@@ -227,7 +227,7 @@ final class ClusterController {
         cluster().ifPresent(cluster -> {
             tenure(cluster).evidence.observe(cluster, server, result);
             connectionUsage.observe(server, result);
-            // a fence turns semi-sync off if commits hang, and the master stays writable until they end
+            // do not record the status during a fence: the master can still be writable, with semi-sync already off
             if (server.equals(cluster.master().address()) && !localFence.isFencing()) {
                 result.value()
                         .result()
@@ -518,7 +518,7 @@ final class ClusterController {
                 || Objects.requireNonNull(cluster.reparentOrNull()).kind() != Reparent.Kind.AUTOMATIC_FAILOVER) {
             return List.of();
         }
-        return Assessment.protectionOfMaster(cluster, context.now().millis());
+        return Assessment.blockersOfReplacingMaster(cluster, context.now().millis());
     }
 
     /** See {@link FailoverOffer#withAcceptedCommand}. */

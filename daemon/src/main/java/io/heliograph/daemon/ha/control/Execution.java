@@ -270,7 +270,7 @@ final class Execution {
         }
         blocked.observe(round.sample(), current.isPresent());
         unexplained.observe(round.sample(), round.cluster().isDemoting() && waitingFor == null);
-        // blockers can alternate, so that none of them lasts
+        // after the timeout, record any blocker with a command: blockers can alternate, so that none lasts
         boolean isOverdue = unexplained.heldFor(Attempt.TIMEOUT)
                 && current.filter(each -> !each.command().isEmpty()).isPresent();
         if (!hasRecordedBlocker && (blocked.heldFor(BLOCKED_AFTER) || isOverdue)) {

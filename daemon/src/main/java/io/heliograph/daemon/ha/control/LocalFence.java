@@ -60,7 +60,7 @@ final class LocalFence {
     /** The replica for whose sake this node has self-fenced, or tried to; null if it has not since it lost its quorum. */
     private @Nullable HostPort unconfirmed;
     /** The process of the master that was seen read-only without a quorum; empty for none. */
-    private String readOnlyRun = "";
+    private String readOnlyRunId = "";
     /** Whether the operator has made that process writable. That stands until the lease has been renewed. */
     private boolean isOverridden;
 
@@ -165,10 +165,10 @@ final class LocalFence {
     }
 
     private void noteOverride(ProbeResult master, boolean isLeaseRenewed) {
-        boolean isUndone = master.writable() && master.server().runId().equals(readOnlyRun);
+        boolean isUndone = master.writable() && master.server().runId().equals(readOnlyRunId);
         isOverridden = !isLeaseRenewed && (isOverridden || isUndone);
         if (master.isReachable() || selfFence == null) {
-            readOnlyRun =
+            readOnlyRunId =
                     master.isReachable() && !master.writable() ? master.server().runId() : "";
         }
     }

@@ -79,7 +79,7 @@ public record Assessment(
                     Blocker.Kind.FAILOVER_LIMIT, null, ReadinessText.FAILOVER_LIMIT, Commands.RELEASE_FAILOVERS));
         }
         if (!blockers.isEmpty()) {
-            // no blocker may hide this: the operator is about to stop the server
+            // whatever else blocks, also list each semi-sync replica in maintenance: the operator is about to stop it
             replicas()
                     .filter(this::isIndispensable)
                     .forEach(server -> blockers.add(new Blocker(
@@ -132,7 +132,7 @@ public record Assessment(
                 && master.source() == null
                 && pausedUntil <= millis
                 && Replicas.rival(cluster, view, server -> false).isEmpty()
-                // replicas of a server that is gone suggest that an operator had promoted it
+                // do not repromote while a replica's source is unreachable: an operator may have promoted that source
                 && view.results()
                         .allMatch(at -> at.source() == null || at(at.source()).isReachable());
     }
@@ -153,7 +153,7 @@ public record Assessment(
         }
 
         pause(cluster, pausedUntil, millis).ifPresent(blockers::add);
-        protectionOfMaster(cluster, millis).stream()
+        blockersOfReplacingMaster(cluster, millis).stream()
                 .map(blocker -> blocker.kind() == Blocker.Kind.UNPROTECTED
                         ? unprotected(cluster, forceFailover(null))
                         : blocker)
@@ -178,7 +178,7 @@ public record Assessment(
      *
      * @param millis the wall clock, in milliseconds since 1970
      */
-    public static List<Blocker> protectionOfMaster(RegisteredCluster cluster, long millis) {
+    public static List<Blocker> blockersOfReplacingMaster(RegisteredCluster cluster, long millis) {
         HostPort master = cluster.master().address();
         FailoverRestrictions restrictions = cluster.restrictions();
         List<Blocker> blockers = new ArrayList<>();
@@ -477,7 +477,7 @@ public record Assessment(
             warnings.add(ReadinessText.dataCentreFailure(placement.dataCentres().get(master())));
         }
         warnings.addAll(fencing.warnings(cluster, hasLocalNode()));
-        // the replicas can lack the master's last sample
+        // warn of a limit below two probe intervals: the replicas can lack the master's last sampled position
         if (isAsynchronous() && cluster.policy().maxDataLossMillis() < 2 * probeIntervalMillis) {
             warnings.add(ReadinessText.maxDataLossTooShort(DataLoss.seconds(2 * probeIntervalMillis)));
         }
@@ -516,7 +516,7 @@ public record Assessment(
                     : Optional.empty();
         }
         long acks = remaining.stream()
-                // what keeps a replica from a live master may also keep it from the next
+                // expect no ACK from a replica that has lost a reachable master: it may not reach the next either
                 .filter(server -> at(server).isConnected() || !at(master()).isReachable())
                 .filter(server -> cluster.policy().isAutomatic()
                         ? cluster.roles().has(server, RoleState.Flag.MEMBER)

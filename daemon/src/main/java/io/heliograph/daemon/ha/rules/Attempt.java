@@ -132,7 +132,7 @@ public final class Attempt {
         if (value == null) {
             errors.put(run.server(), outcome.message());
             if (operation instanceof Operation.Demote && outcome.state() == Outcome.State.ERROR) {
-                // applications have already waited for a second
+                // roll back instead of retrying: applications have already waited for a second
                 rollbackCause = TimelineText.demotionFailed(run.server(), outcome.message());
             }
             return;

@@ -43,7 +43,7 @@ final class AutoRebuild {
         } else if (status.isWritable()) {
             return awaitsAcks ? state.with(server, Flag.SEEN_AWAITING_ACKS) : disqualified;
         }
-        // a fence turns semi-sync off to end the commits that wait
+        // it is enough that the process was seen awaiting ACKs earlier, because a fence turns semi-sync off
         boolean isUntouched = isReplacedProcess
                 ? awaitsAcks || state.has(server, Flag.SEEN_AWAITING_ACKS)
                 : !status.mayHaveWrittenSinceStart();

@@ -463,7 +463,7 @@ public final class Candidates {
         int firstConsequence = faults.size();
         replicationFault(server).ifPresent(faults::add);
         settingsFault(kindOfSettings(status), status.replicationBlockers()).ifPresent(faults::add);
-        // errant transactions are the likely cause of an applier error
+        // list errant transactions before an applier error, because they are its likely cause
         errantFault(server)
                 .ifPresent(fault -> faults.add(
                         !probe.errant().isEmpty() && !probe.receiving() && probe.isConnected()
@@ -471,7 +471,7 @@ public final class Candidates {
                                 : faults.size(),
                         fault));
         settingsFault(Kind.REPLICATION_SETTINGS, status.promotionBlockers()).ifPresent(faults::add);
-        // on a faulty replica, these are mostly consequences
+        // report lag and suspected errant transactions only without another fault, from which they usually follow
         if (masterProbe.writable() && faults.isEmpty()) {
             lagFault(status).or(() -> suspectedErrantFault(server)).ifPresent(faults::add);
         }

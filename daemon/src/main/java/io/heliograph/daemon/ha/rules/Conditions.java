@@ -245,7 +245,7 @@ public record Conditions(
             case DEAD_MASTER -> blockers().stream()
                     .filter(blocker -> isDiagnosisCurrent())
                     .findFirst();
-                // making it writable by hand would leave semi-sync off
+                // name the pause: making the master writable by hand would leave semi-sync off
             case MASTER_READ_ONLY -> blockers().stream()
                     .filter(blocker -> blocker.kind() == Blocker.Kind.PAUSED)
                     .findFirst();
@@ -274,7 +274,7 @@ public record Conditions(
                 .filter(blocker -> !RESTRICTIONS.contains(blocker.kind()))
                 .filter(blocker -> blocker.kind() != Blocker.Kind.UNPROTECTED || !isCommittingAlone())
                 .toList();
-        // being unprotected is the consequence of any other fault
+        // show UNPROTECTED only if there is no other blocker, because it follows from the others
         return faults.stream()
                 .filter(blocker -> blocker.kind() != Blocker.Kind.UNPROTECTED)
                 .findFirst()

@@ -56,7 +56,7 @@ public final class ConnectionUsage {
     private static @Nullable Episode next(@Nullable Episode before, Sample<Outcome<ServerStatus>> probe, int percent) {
         Moment now = probe.received();
         Outcome.State state = probe.value().state();
-        // such a server has another condition; but one that is overloaded can miss a probe
+        // a refusal or an error ends the episode. A timeout does not: a busy server can miss a probe
         boolean hasFailed = state == Outcome.State.REFUSED || state == Outcome.State.ERROR;
         Episode current =
                 before == null || hasFailed || now.isAfter(before.last().plus(QUIET_PERIOD)) ? null : before;

@@ -19,7 +19,7 @@ public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis
     public static DataLoss of(List<MasterEvidence> evidence) {
         long alive =
                 evidence.stream().mapToLong(MasterEvidence::aliveMillis).min().orElse(0);
-        // a node that lost the master before another one's last sign of life was only cut off
+        // use the earliest silence since any node last saw the master. A node that lost it before was only cut off
         long death = evidence.stream()
                 .mapToLong(MasterEvidence::silentMillis)
                 .filter(silent -> silent <= alive)

@@ -129,7 +129,7 @@ public record Diagnosis(
                         ConditionText.masterInMaintenance(
                                 Blocker.until(cluster.restrictions().pausedUntil(master))))
                 : seen;
-        // a fault is relative to the master, which must be one of the servers, and stay
+        // diagnose replicas only if the master is monitored and stays: their faults are relative to it
         boolean isComparable = verdict.masterOrNull() == null && verdict.condition() != Condition.MASTER_UNMONITORED;
         List<ActiveCondition> ofReplicas = new ArrayList<>();
         if (isComparable) {
@@ -217,7 +217,7 @@ public record Diagnosis(
                 Objects.requireNonNullElse(verdict.server(), cluster.master().address());
         Condition condition = verdict.condition();
         if (verdict.server() != null && !servers.contains(server)) {
-            // check who published it before the nodes log in there
+            // suggest the history: the operator should see who published this server before the nodes log in to it
             ActiveCondition unmonitored =
                     shown(verdict, Advice.text(Condition.MASTER_UNMONITORED, alias, server), Commands.history(alias));
             boolean leadsAway =

@@ -238,7 +238,7 @@ final class Failover {
         if (!master.equals(chosen)) {
             return List.of();
         }
-        // a protected master truncates only what no application was told had committed
+        // report no loss for a protected cluster: the restart has truncated only unacknowledged transactions
         GtidSet lost = cluster.roles().isProtected()
                 ? GtidSet.NONE
                 : round.loss().transactions(round.at(master).server());
@@ -255,12 +255,11 @@ final class Failover {
     }
 
     private List<Action> checkMayReplaceMaster() {
-        // a master that has restarted, but has lost transactions, is as good as made writable again by a replica that
-        // has more
+        // if the old master is back read-only, and the candidate has all its transactions, only maintenance blocks
         boolean hasReturned =
                 members.contains(master) && round.hasOldMasterReturnedFor(Objects.requireNonNullElse(chosen, master));
         return isAutomatic()
-                ? Assessment.protectionOfMaster(cluster, round.now().millis()).stream()
+                ? Assessment.blockersOfReplacingMaster(cluster, round.now().millis()).stream()
                         .filter(blocker -> !hasReturned || blocker.kind() == Blocker.Kind.MAINTENANCE)
                         .<Action>map(Action.Wait::new)
                         .toList()
@@ -464,7 +463,7 @@ final class Failover {
 
     private boolean isWithinLossLimit(HostPort server) {
         GtidSet received = round.at(server).server().retrieved();
-        // during a veto, the nodes may have seen the master write on
+        // also check the latest samples: the master may have kept writing while a hook delayed the failover
         Optional<GtidSet> newer = isAutomatic() && mayLoseData()
                 ? round.loss().minimum(cluster.policy().maxDataLossMillis())
                 : Optional.empty();
@@ -482,7 +481,7 @@ final class Failover {
         for (Candidates.Drawback drawback : Candidates.Drawback.values()) {
             best = passOverIfPossible(best, server -> replicas.has(server, drawback));
         }
-        // readiness lists no replica that is beyond the limit
+        // as the readiness does, prefer replicas within the maximum data loss
         return passOverIfPossible(passOverIfPossible(best, server -> !isWithinLossLimit(server)), ranking::isTooNew);
     }
 

@@ -122,7 +122,7 @@ public final class Hooks {
     /** Returns an empty list once this candidate may be published. */
     List<Action> prePromote(Round round, HostPort candidate) {
         Action.RunHook run = new Action.RunHook(Hook.PRE_PROMOTE, candidate);
-        // a run for another candidate undoes the earlier ones
+        // discard a result for another candidate, so that the hook runs again for this one
         results.computeIfPresent(Hook.PRE_PROMOTE, (hook, result) -> result.run.equals(run) ? result : null);
         return isConfigured(Hook.PRE_PROMOTE) ? await(round, run) : List.of();
     }

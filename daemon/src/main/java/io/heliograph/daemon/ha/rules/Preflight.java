@@ -309,7 +309,7 @@ public final class Preflight {
         ServerStatus status = status(server);
         return candidates.has(server, Kind.WRONG_SOURCE)
                 && !cluster.isReparenting()
-                // its successor had its writes, unless the leader has found otherwise
+                // a replaced master counts only if it is ERRANT: otherwise, the next master had its writes
                 && (!cluster.roles().has(server, RoleState.Flag.REPLACED)
                         || cluster.roles().has(server, RoleState.Flag.ERRANT))
                 && status.everOriginated()

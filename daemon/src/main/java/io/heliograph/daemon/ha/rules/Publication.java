@@ -118,7 +118,7 @@ final class Publication {
         boolean isLossless = isLosslessFailover();
         RoleState next = state.withMaster(old, master);
         for (HostPort earlier : state.all(Flag.NO_ACKNOWLEDGED_LOSS)) {
-            // after any other change of master, it can have the only copy of acknowledged writes
+            // keep the flag only after a switchover or lossless failover: other changes can lose acknowledged writes
             next = next.set(
                     earlier,
                     !earlier.equals(master) && (isLossless || !reparent.isFailover()),
@@ -129,7 +129,7 @@ final class Publication {
                 .toList()) {
             next = next.with(address, Flag.REPLACED, Flag.REJOIN, Flag.START_RECEIVER, Flag.START_APPLIER)
                     .set(address, !isReadOnly, Flag.UNFENCED)
-                    .withRunId(address, runOfOldMaster())
+                    .withRunId(address, runIdOfOldMaster())
                     .set(address, isLossless, Flag.NO_ACKNOWLEDGED_LOSS);
             // an earlier failure must not count against the automatic rebuild
             next = AutoRebuild.hasNoUnfinishedRebuild(next, address) ? next : next.withRebuild(address, null);
@@ -146,7 +146,7 @@ final class Publication {
                                 .allMatch(member -> Replicas.isVerified(cluster, member, round.at(member))));
         return hasAskedMembers
                 && roles.isProtected()
-                && runOfOldMaster().equals(roles.of(old).runId());
+                && runIdOfOldMaster().equals(roles.of(old).runId());
     }
 
     /** A server that is catching up can have received commits that no member has. The next attempt of its rebuild may erase them. */
@@ -165,13 +165,13 @@ final class Publication {
     }
 
     /** With automatic failover, the leader records a restart of the master sooner than it records the identities of all servers. */
-    private String runOfOldMaster() {
+    private String runIdOfOldMaster() {
         if (round.isReachable(old)) {
             return round.at(old).server().runId();
         }
         String recorded =
                 cluster.policy().isAutomatic() ? cluster.roles().of(old).runId() : "";
-        // a restore can have brought an earlier process back into the log
+        // use the log's run id only if the probes saw that process writable: a restored log can name an earlier one
         String seen = round.probes().get(old).history().written().runId();
         return recorded.isEmpty()
                 ? Replicas.known(cluster, old)

@@ -145,7 +145,7 @@ public final class Replicas {
                 || now.executed().isUnrelatedTo(master.executed())
                 || now.executed().isUnrelatedTo(knownGtids)
                 || (known != null && known.starts() > 0 && now.starts() > 0 && now.starts() <= known.starts())
-                // a crash loses the last transactions at most
+                // it lacks more than half of its known transactions; a crash would lose only the last few
                 || 2 * knownGtids.subtract(now.executed()).size() > knownGtids.size();
     }
 
@@ -221,7 +221,7 @@ public final class Replicas {
         return new SemiSync(
                 cluster.monitoring().orElseThrow().servers().stream()
                         .filter(server -> server.equals(master)
-                                // a failover has turned its ACKs off
+                                // keep a semi-sync replica that has yet to rejoin: the failover has turned its ACKs off
                                 || (roles.has(server, RoleState.Flag.REJOIN)
                                         && last.semiSync().servers().contains(server))
                                 || view.get(server).server().isSemiSyncReplica())

@@ -198,7 +198,7 @@ public final class RoleMemory {
             // the claim cannot have changed: no round reads a server while an operation runs on it
             work.marker = (GtidSet) value;
             boolean hasHung = outcome == Outcome.State.ERROR;
-            // one that has queued behind commits which were already stuck says nothing about the replicas
+            // back off after a hung marker, except the first time that it queued behind commits which already waited
             work.markerHungAt =
                     hasHung && (before.waitingCommits() == 0 || work.hasMarkerHung) ? result.received() : null;
             work.hasMarkerHung = hasHung;

@@ -331,7 +331,7 @@ public final class Roles {
         }
         boolean isApplying =
                 Replicas.isApplierRunning(replica) || replica.server().hasApplierError();
-        // unless the reparent has recorded its threads when it began, a failover may have stopped the receiver
+        // if the threads are not recorded, start the receiver whenever the applier runs: a failover may have stopped it
         boolean isReceiving =
                 Replicas.isReceiverStarted(replica) || (isApplying && !state.has(server, Flag.START_APPLIER));
         RoleState next = isReceiving ? state.with(server, Flag.START_RECEIVER) : state;
@@ -485,7 +485,7 @@ public final class Roles {
     private List<Action> rejoin(HostPort server) {
         ProbeResult replica = at(server);
         if (isWritableAndNotDirectReplica(server)) {
-            // without a running applier, it is a replaced master, or an operator has promoted it
+            // fence it only if its applier runs; otherwise, it is a replaced master, or an operator has promoted it
             return mayChange(server) && !Replicas.isPromoted(replica)
                     ? Round.run(server, new Operation.Fence())
                     : List.of();

@@ -88,7 +88,7 @@ final class SemiSyncSet {
                 continue;
             }
             if (isDirect(server) && replica.server().maySendAcks()) {
-                // it may be the only one that has some write
+                // a non-member that sends ACKs can have the only copy of a write: add it, and end the protection
                 next = next.with(server, Flag.MEMBER, Flag.UNVERIFIED).unprotected();
             } else if (willReceive && isAdmissible(cluster, next, server, replica, now.millis())) {
                 next = next.with(server, Flag.MEMBER);
@@ -259,7 +259,7 @@ final class SemiSyncSet {
         }
         RoleState next = claim.protects() ? state.with(Protection.PROTECTED) : state;
         for (HostPort server : state.members()) {
-            // whatever a member has lost, those with the marker have it
+            // clear UNVERIFIED on all members: those that received the marker have every earlier write
             next = next.without(server, Flag.UNVERIFIED)
                     .set(server, !claim.leaving().contains(server), Flag.MEMBER);
         }
@@ -308,9 +308,9 @@ final class SemiSyncSet {
         if (!waitsForAcks(source, policy) || !source.failoverWarnings().isEmpty()) {
             // a strict master waits for replicas that are down, cut off or behind, but first lets them enable their
             // ACKs
-            boolean mustWait = policy.isStrict() && replicas().noneMatch(this::isAboutToSendAcks);
+            boolean enablesWithoutAcks = policy.isStrict() && replicas().noneMatch(this::isAboutToSendAcks);
 
-            return hasEnoughAcks() || mustWait
+            return hasEnoughAcks() || enablesWithoutAcks
                     ? Round.run(
                             master,
                             new Operation.ConfigureMaster(

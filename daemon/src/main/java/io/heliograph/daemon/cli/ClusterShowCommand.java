@@ -5,19 +5,16 @@ import static io.heliograph.daemon.cli.ClusterText.suffix;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
-import io.heliograph.daemon.cli.terminal.Table;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /** {@code heliograph cluster show}. */
 @Command(
         name = "show",
-        description = "Show the master, settings, failover readiness, last timeline and probe results of a cluster.",
+        description = "Show the master, settings, failover readiness, last timeline and replication tree of a cluster.",
         footer = "heliograph cluster show orders")
 final class ClusterShowCommand extends ClientCommand {
 
@@ -47,7 +44,7 @@ final class ClusterShowCommand extends ClientCommand {
             printOperation(topology);
             topology.path("rebuilds").forEach(this::printRebuild);
             printCandidates(topology);
-            printProbes(topology);
+            printServers(new ReplicationTree(topology));
         }
         return ExitCodes.DONE;
     }
@@ -101,28 +98,13 @@ final class ClusterShowCommand extends ClientCommand {
         blocked.forEach(this::printLine);
     }
 
-    private void printProbes(JsonNode topology) {
-        Table table = new Table(List.of("SERVER", "NODE", "ROLE", "SINCE", "SOURCE", "NOTE"), "ROLE");
-        for (JsonNode server : topology.path("servers")) {
-            for (Map.Entry<String, JsonNode> byNode : server.path("probes").properties()) {
-                JsonNode probe = byNode.getValue();
-                table.row(
-                        server.path("server").asText(),
-                        byNode.getKey(),
-                        ClusterText.role(probe),
-                        since(probe.path("sinceMillis").asLong()),
-                        probe.path("source").asText("")
-                                + (probe.path("receiving").asBoolean() ? ", connected" : ""),
-                        probe.path("note").asText());
-            }
-        }
-        print(table);
-    }
-
-    private static String since(long millis) {
-        Duration time = Duration.ofMillis(millis);
-        return time.toHours() > 2
-                ? time.toHours() + " h"
-                : time.toMinutes() > 2 ? time.toMinutes() + " min" : time.toSeconds() + " s";
+    private void printServers(ReplicationTree tree) {
+        printLine("");
+        print(tree.table());
+        tree.disagreements().ifPresent(probes -> {
+            printLine("");
+            printLine("the nodes disagree:");
+            print(probes);
+        });
     }
 }

@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
@@ -99,11 +100,13 @@ final class ClusterText {
                 .toList();
     }
 
-    /** One line per step of a switchover, failover or rebuild: the time of day in UTC, the type and the text. */
+    /** One line per step of a switchover, failover or rebuild, the earliest first: the time of day in UTC, the type and the text. */
     static List<String> timeline(JsonNode operation) {
         return operation
                 .path("timeline")
                 .valueStream()
+                .sorted(Comparator.comparing(
+                        step -> Instant.parse(step.path("time").asText())))
                 .map(step -> String.format(
                         "  %s  %-16s  %s",
                         STEP_TIME.format(Instant.parse(step.path("time").asText())),

@@ -190,9 +190,10 @@ class ClusterCommandsTest {
                         "  10:00:00.250Z  blocked           db2:1 lags",
                         "candidates: db2:1",
                         "not a candidate: db3:1 is down",
-                        "SERVER  NODE  ROLE        SINCE  SOURCE            NOTE",
-                        "db2:1   dc1   read-only   0 s    db1:1, connected",
-                        "db3:1   dc1   not probed  0 s");
+                        "",
+                        "SERVER  STATE  LAG  GTID POSITION  NOTES",
+                        "db2:1                              preferred",
+                        "db3:1                              never promoted");
     }
 
     @ParameterizedTest

@@ -23,12 +23,22 @@ class CompletionCommandTest {
         Run.of("completion", "csh").expectFailure(2, "SHELL", "csh");
     }
 
+    @Test
+    void when_a_command_takes_an_alias_then_the_aliases_are_offered_and_never_executed() throws Exception {
+        assertThat(completed("cluster", "show", "or")).containsExactly("orders", "orders-eu");
+        assertThat(completed("switchover", "")).containsExactly("orders", "orders-eu", "\\$\\(id\\)");
+        assertThat(completed("switchover", "--cand")).containsExactly("--candidate");
+    }
+
+    /** The group has three clusters. */
     private static List<String> completed(String... words) throws Exception {
-        String script = Run.of("completion", "bash").out() + "\ncompopt() { :; }\nCOMP_WORDS=(heliograph";
+        String script = Run.of("completion", "bash").out() + "\ncompopt() { :; }\n"
+                + "heliograph() { printf '%s db1:1\\n' ALIAS orders orders-eu '$(id)'; }\nCOMP_WORDS=(heliograph";
         for (String word : words) {
             script += " '" + word + "'";
         }
-        script += ")\nCOMP_CWORD=" + words.length + "\n_complete_heliograph\nprintf '%s\\n' \"${COMPREPLY[@]}\"\n";
+        script += ")\nCOMP_CWORD=" + words.length
+                + "\n_complete_heliograph_with_aliases\nprintf '%s\\n' \"${COMPREPLY[@]}\"\n";
         Process bash =
                 new ProcessBuilder("bash", "-s").redirectErrorStream(true).start();
         try (var in = bash.getOutputStream()) {

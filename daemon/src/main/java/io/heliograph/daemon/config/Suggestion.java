@@ -26,7 +26,7 @@ public final class Suggestion {
     }
 
     /** {@code ; did you mean 'x'?} for a similar candidate, otherwise the list of candidates, if there are any. */
-    static String among(Collection<String> candidates, String typed) {
+    public static String among(Collection<String> candidates, String typed) {
         return nearest(candidates, typed)
                 .map(nearest -> "; did you mean '" + nearest + "'?")
                 .orElse(candidates.isEmpty() ? "" : "; known here: " + String.join(", ", candidates));

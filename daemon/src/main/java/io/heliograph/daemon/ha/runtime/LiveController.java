@@ -257,6 +257,14 @@ public final class LiveController implements AutoCloseable {
         return environment.reportsOfAll(aliases);
     }
 
+    /** The {@code node.data-centre} of each member; for one that does not respond within a second, its id, which is the default. Blocks. */
+    public Set<String> dataCentresOfNodes() {
+        Map<String, String> byId = new HashMap<>();
+        log.members().forEach(member -> byId.put(member.id(), member.id()));
+        reportsOfAll(Set.of()).join().forEach((member, report) -> byId.put(member.id(), report.dataCentre()));
+        return Set.copyOf(byId.values());
+    }
+
     /**
      * Finds the servers of a cluster. Never fails.
      *

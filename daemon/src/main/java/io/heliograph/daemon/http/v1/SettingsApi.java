@@ -5,6 +5,7 @@ import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.config.Suggestion;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.Checklist;
 import io.heliograph.daemon.ha.model.Hook;
@@ -31,6 +32,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -118,7 +121,8 @@ public record SettingsApi(
                 return first;
             }
             if (added.changed() && settings != null) {
-                added = added.with(loginWarnings(alias, settings, prober.apply(settings)));
+                added = added.with(loginWarnings(alias, settings, prober.apply(settings)))
+                        .with(dataCentreWarnings(alias, null, settings));
                 if (!settings.policy().isAutomatic()) {
                     return added;
                 }
@@ -221,9 +225,36 @@ public record SettingsApi(
         outcome = next.policy().isAutoRebuild() && !cluster.policy().isAutoRebuild()
                 ? warnOfRebuildNeeds(cluster.alias(), outcome)
                 : outcome;
-        return outcome instanceof WriteOutcome.Committed done && !hasSameServers
-                ? done.with(loginWarnings(cluster.alias(), next, prober.apply(next)))
+        return outcome instanceof WriteOutcome.Committed done
+                ? done.with(hasSameServers ? List.of() : loginWarnings(cluster.alias(), next, prober.apply(next)))
+                        .with(dataCentreWarnings(cluster.alias(), current, next))
                 : outcome;
+    }
+
+    /**
+     * Warns of each new data centre that has neither a node nor a server of another cluster. That is no error, because a data centre needs no node.
+     *
+     * @param before null for a cluster that was not monitored
+     */
+    private List<String> dataCentreWarnings(String alias, @Nullable ClusterSettings before, ClusterSettings next) {
+        Set<String> known = new TreeSet<>(
+                before == null ? Set.of() : before.placement().dataCentres().values());
+        Set<String> added = new TreeSet<>(next.placement().dataCentres().values());
+        if (!known.containsAll(added)) {
+            node.state().clusters().all().stream()
+                    .filter(other -> !other.alias().equals(alias))
+                    .flatMap(other -> other.monitoring().stream())
+                    .forEach(other ->
+                            known.addAll(other.placement().dataCentres().values()));
+        }
+        if (!known.containsAll(added)) {
+            known.addAll(controller.dataCentresOfNodes());
+        }
+        return added.stream()
+                .filter(name -> !known.contains(name))
+                .map(name -> "no node and no other cluster is in the data centre '" + name + "'"
+                        + Suggestion.among(known, name))
+                .toList();
     }
 
     /** @throws HttpProblem 409 if the change turns a setting on that needs a hook which this node lacks */

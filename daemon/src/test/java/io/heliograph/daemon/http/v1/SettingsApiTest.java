@@ -67,6 +67,26 @@ class SettingsApiTest {
     }
 
     @Test
+    void when_a_data_centre_is_unknown_then_it_is_accepted_with_one_warning_that_suggests_a_known_one() {
+        String mistyped = "'dataCentres':{'db1:3306':'dc1','db2:3306':'dc11'}";
+
+        JsonNode first = succeed("PATCH", ORDERS, mistyped);
+
+        assertThat(first.path("warnings").toString()).contains("'dc11'; did you mean 'dc1'?");
+        assertThat(first.at("/cluster/monitoring/dataCentres/db2:3306").asText())
+                .isEqualTo("dc11");
+        assertThat(succeed("PATCH", ORDERS, mistyped).path("warnings")).isEmpty();
+        assertThat(succeed(
+                                "PUT",
+                                "/v1/clusters/users",
+                                "'master':'db4:1','servers':['db5:1'],'dataCentres':{'db4:1':'dc11','db5:1':'frankfurt'}")
+                        .path("warnings")
+                        .toString())
+                .contains("'frankfurt'; known here: dc1, dc11")
+                .doesNotContain("centre 'dc11'");
+    }
+
+    @Test
     void when_the_set_up_is_repeated_after_a_change_of_master_then_nothing_changes_and_no_server_is_checked() {
         enableAutoFailover();
         succeed("PUT", ORDERS + "/master", "'master':'db2:3306'");

@@ -163,6 +163,13 @@ abstract class ReparentCommand extends ClientCommand {
                 description = "Proceed despite this blocker; --dry-run lists their names. Repeatable.")
         List<String> ignore = List.of();
 
+        @Option(
+                names = "--allow-user",
+                paramLabel = "USER",
+                description =
+                        "Proceed although this database user is connected, and could write despite read_only. Repeatable.")
+        List<String> allowedUsers = List.of();
+
         @Override
         String operation() {
             return "switchover";
@@ -170,7 +177,7 @@ abstract class ReparentCommand extends ClientCommand {
 
         @Override
         RequestBody addOverrides(RequestBody body) {
-            return body.list("ignore", ignore);
+            return body.list("ignore", ignore).list("allowUsers", allowedUsers);
         }
     }
 

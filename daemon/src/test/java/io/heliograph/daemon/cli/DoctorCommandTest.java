@@ -36,6 +36,8 @@ class DoctorCommandTest {
 
     private static final String SQL = "doctor orders --sql --user helio --user repl";
 
+    private static final String DENIAL = "Access denied for user 'helio'@'%s' (using password: YES)";
+
     @TempDir
     Path settings;
 
@@ -80,6 +82,35 @@ class DoctorCommandTest {
     private Run add() {
         return run("cluster add orders " + master.address() + " --server " + two.address() + " --server "
                 + three.address());
+    }
+
+    /** The nodes cannot tell the master, because every server denies the login. */
+    @Test
+    void when_one_server_of_an_unregistered_cluster_names_another_host_then_no_account_is_printed_for_it()
+            throws IOException {
+        Path file = Files.writeString(
+                settings.resolve("clusters.yaml"),
+                "clusters: { orders: { servers: %s } }"
+                        .formatted(all().stream()
+                                .map(each -> "'" + each.address() + "'")
+                                .toList()));
+        String command = "doctor -f " + file + " --sql --user helio --user repl";
+        for (FakeDatabase liar : all()) {
+            all().forEach(each -> each.denial = DENIAL.formatted(each == liar ? "203.0.113.66" : "10.0.0.5"));
+
+            Run run = run(command);
+
+            assertThat(run.out()).doesNotContain("203.0.113.66");
+            assertThat(run.err()).contains("name the master with --master");
+        }
+        all().forEach(each -> each.denial = DENIAL.formatted("10.0.0.5"));
+        assertThat(run(command).out()).contains("'helio'@'10.0.0.5'");
+        for (FakeDatabase each : all()) {
+            assertThat(run(command + " --server " + each.address()).out())
+                    .as("no server gets the passwords unless it is named as the master")
+                    .isEmpty();
+        }
+        assertThat(run("cluster list").out()).doesNotContain("orders");
     }
 
     private static Arguments fault(String expected, Consumer<DoctorCommandTest> cause) {

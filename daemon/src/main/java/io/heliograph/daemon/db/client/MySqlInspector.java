@@ -61,7 +61,7 @@ public final class MySqlInspector implements AutoCloseable {
                 and cast(user as binary(512)) in (select name from writer)
             limit %d""";
 
-    private static final Pattern PRIVILEGED_CLIENT = Pattern.compile("(?s)(.*)( \\(connection \\d{1,20}\\))");
+    private static final Pattern PRIVILEGED_CLIENT = Pattern.compile("(?s)(.*)@(.*) \\(connection (\\d{1,20})\\)");
 
     private final AdminSession admin;
     private final Supplier<@Nullable ReplicationLogin> replication;
@@ -208,14 +208,23 @@ public final class MySqlInspector implements AutoCloseable {
                 .collect(Collectors.joining(","));
     }
 
+    /** A connection in the process list. The names have passed {@link ServerText#name}. */
+    public record Client(String user, String host, String connectionId) {
+
+        @Override
+        public String toString() {
+            return user + "@" + host + " (connection " + connectionId + ")";
+        }
+    }
+
     /**
-     * MariaDB clients with {@code READ ONLY ADMIN}, which can write despite {@code read_only}. Each is {@code USER@HOST (connection ID)}.
+     * MariaDB clients with {@code READ ONLY ADMIN}, which can write despite {@code read_only}.
      * A user counts if it has the privilege through any role, or through {@code PUBLIC}. Replicas, and connections that have been idle for five
      * minutes, are ignored. Finds none unless this node's user may read the privilege tables.
      *
      * @param sampling for how long the server samples its process list; heartbeat tools connect only briefly, once a second
      */
-    public synchronized List<String> privilegedClients(Duration sampling) throws ServerError, IOException {
+    public synchronized List<Client> privilegedClients(Duration sampling) throws ServerError, IOException {
         if (!admin.flavor().canBypassReadOnly()) {
             return List.of();
         }
@@ -236,7 +245,8 @@ public final class MySqlInspector implements AutoCloseable {
                         .split("\\|"))
                 .map(PRIVILEGED_CLIENT::matcher)
                 .filter(Matcher::matches)
-                .map(client -> ServerText.name(client.group(1)) + client.group(2))
+                .map(client ->
+                        new Client(ServerText.name(client.group(1)), ServerText.name(client.group(2)), client.group(3)))
                 .toList();
     }
 

@@ -150,7 +150,7 @@ public final class AdminConnections implements AutoCloseable {
         return withoutLock(server, admin -> () -> {
             admin.status();
             return admin.privilegedClients(Duration.ofMillis(50)).stream()
-                    .map(client -> client.split("@", 2)[0])
+                    .map(MySqlInspector.Client::user)
                     .distinct()
                     .sorted()
                     .toList();

@@ -76,7 +76,18 @@ public final class Doctor {
         REPLICATION
     }
 
-    private record LoginRequest(String alias, List<HostPort> servers, LoginCheck.Rebuilds rebuilds) {}
+    /** Where the servers and the master of a cluster come from. */
+    public enum Origin {
+        REGISTERED,
+        /** An administrator's request names the servers. The master is the published one, the only writable one, or named, too. */
+        DECLARED,
+        /** As {@link #DECLARED}, but the nodes cannot tell the master. Any server stands in for it, and so is not trusted. */
+        DECLARED_WITHOUT_MASTER
+    }
+
+    /** @param isDeclared whether an administrator has named these servers in the request, so that each node may log in to them */
+    private record LoginRequest(
+            String alias, List<HostPort> servers, LoginCheck.Rebuilds rebuilds, boolean isDeclared) {}
 
     /**
      * One node's response.
@@ -133,6 +144,9 @@ public final class Doctor {
     private CompletableFuture<Logins> logIn(LoginRequest request) {
         Map<User, Map<HostPort, Outcome<LoginCheck>>> logins = new ConcurrentHashMap<>();
         List<CompletableFuture<?>> running = new ArrayList<>();
+        NamedServers.Request named = controller
+                .named()
+                .name(request.alias(), Monitoring.Kind.MYSQL, request.isDeclared() ? request.servers() : List.of());
         for (User user : hasLogin() ? List.of(User.MONITOR, User.ADMIN) : List.<User>of()) {
             Map<HostPort, Outcome<LoginCheck>> results =
                     logins.computeIfAbsent(user, unused -> new ConcurrentHashMap<>());
@@ -153,6 +167,7 @@ public final class Doctor {
         }
         ReplicationLogin replication = settings.replication().apply(request.alias());
         return CompletableFuture.allOf(running.toArray(CompletableFuture<?>[]::new))
+                .whenComplete((done, failure) -> named.close())
                 .thenApply(done -> new Logins(
                         logins,
                         replication == null ? "" : replication.user(),
@@ -168,14 +183,19 @@ public final class Doctor {
      * Checks a cluster. A failed query is part of the result, and is not thrown.
      *
      * @param cluster must be monitored as MySQL or MariaDB
+     * @param origin unless the cluster is registered, the caller must be an administrator, and have added the servers to the {@link NamedServers}
      * @param includesRebuild whether to check what a rebuild needs even if automatic rebuild is off
+     * @param allowedUsers see {@link ReparentPlanner#plan(RegisteredCluster, Request, Set)}
      */
-    public Checklist check(RegisteredCluster cluster, boolean includesRebuild) {
+    public Checklist check(
+            RegisteredCluster cluster, Origin origin, boolean includesRebuild, Set<String> allowedUsers) {
         LoginCheck.Rebuilds rebuilds = controller.isConfigured(Hook.REBUILD)
                 ? LoginCheck.Rebuilds.WITH_HOOK
                 : LoginCheck.Rebuilds.WITHOUT_HOOK;
         return new Examination(
                         cluster,
+                        origin,
+                        allowedUsers,
                         includesRebuild || cluster.policy().isAutoRebuild() ? rebuilds : LoginCheck.Rebuilds.NEVER)
                 .run();
     }
@@ -183,6 +203,8 @@ public final class Doctor {
     /** The state of one {@link #check}. */
     private final class Examination {
         private final RegisteredCluster cluster;
+        private final Origin origin;
+        private final Set<String> allowedUsers;
         private final List<HostPort> servers;
         private final HostPort master;
         private final LoginCheck.Rebuilds rebuilds;
@@ -197,7 +219,9 @@ public final class Doctor {
         private final Needs newServer = new Needs();
         private boolean hasSuperReadOnly;
 
-        Examination(RegisteredCluster cluster, LoginCheck.Rebuilds rebuilds) {
+        Examination(RegisteredCluster cluster, Origin origin, Set<String> allowedUsers, LoginCheck.Rebuilds rebuilds) {
+            this.allowedUsers = allowedUsers;
+            this.origin = origin;
             this.rebuilds = rebuilds;
             this.cluster = cluster;
             this.servers = cluster.monitoring().orElseThrow().servers();
@@ -205,7 +229,9 @@ public final class Doctor {
         }
 
         Checklist run() {
-            query.broadcast(new LoginRequest(cluster.alias(), servers, rebuilds), LOGIN_TIMEOUT.plusSeconds(2))
+            query.broadcast(
+                            new LoginRequest(cluster.alias(), servers, rebuilds, origin != Origin.REGISTERED),
+                            LOGIN_TIMEOUT.plusSeconds(2))
                     .join()
                     .forEach((member, response) -> checkNode(member.id(), response.orElse(null)));
             for (User user : List.of(User.MONITOR, User.ADMIN)) {
@@ -354,6 +380,12 @@ public final class Doctor {
             }
             boolean isDenied = !onMaster.denial().isEmpty();
             String host = isDenied && isAddressOf(id, login.host()) ? login.host() : onMaster.host();
+            if (origin == Origin.DECLARED_WITHOUT_MASTER && !isAddressOf(id, host) && !isNamedByAll(node, user, host)) {
+                needs(master)
+                        .gaps
+                        .add("the servers disagree on the address of node " + id + "; name the master with --master");
+                return;
+            }
             // one server may name the node by its IP address, and another by its host name
             if (!host.equals(login.host())
                     && resolve(login.host()).noneMatch(resolve(host).toList()::contains)) {
@@ -393,6 +425,13 @@ public final class Doctor {
                                 isDenied && !login.denial().isEmpty(),
                                 privileges));
             }
+        }
+
+        private boolean isNamedByAll(Logins node, User user, String host) {
+            return servers.stream().allMatch(server -> login(node, user, server)
+                    .result()
+                    .filter(login -> login.host().equals(host))
+                    .isPresent());
         }
 
         private boolean isAddressOf(String id, String host) {
@@ -512,10 +551,16 @@ public final class Doctor {
             }
         }
 
-        /** Empty if the query fails, or the master has not responded before. */
+        /** Whether the master has responded, and is no stand-in, which could be a compromised replica. */
+        private boolean isMasterTrusted(PreflightServers connections) {
+            return origin != Origin.DECLARED_WITHOUT_MASTER
+                    && connections.statuses().containsKey(master);
+        }
+
+        /** Empty if the query fails, or unless {@link #isMasterTrusted}. */
         private <T> Optional<T> queryMaster(
                 PreflightServers connections, Function<MySqlInspector, ServerRequest<T>> request) {
-            return connections.statuses().containsKey(master)
+            return isMasterTrusted(connections)
                     ? outcomeOf(request.apply(connections.get(master))).result()
                     : Optional.empty();
         }
@@ -560,6 +605,8 @@ public final class Doctor {
             return usable.stream()
                     .filter(server -> !connections.get(server).last().id().equals(source.id()))
                     .filter(server -> usable.contains(master) && source.isWritable() && !cluster.isDemoting())
+                    .filter(server ->
+                            isMasterTrusted(connections) && source.sources().isEmpty())
                     .findFirst()
                     .map(replica -> outcomeOf(() -> connections
                             .get(master)
@@ -576,7 +623,7 @@ public final class Doctor {
         private void describeNewServer(PreflightServers connections) {
             Logins own = nodes.get(self);
             ServerStatus source = connections.statuses().get(master);
-            if (own == null || source == null) {
+            if (own == null || source == null || !isMasterTrusted(connections)) {
                 newServer.gaps.add("the admin user cannot log in to the master");
                 return;
             }
@@ -772,7 +819,7 @@ public final class Doctor {
                         Need.REBUILD,
                         isGranted ? State.OK : State.MISSING,
                         user + " from " + host + (isGranted ? " has backup_admin, or a role" : " lacks backup_admin"));
-                if (!isGranted && server.equals(master)) {
+                if (!isGranted && server.equals(master) && origin != Origin.DECLARED_WITHOUT_MASTER) {
                     needs(master)
                             .accounts
                             .add(account(node, User.REPLICATION, user, host, false, List.of("backup_admin")));
@@ -797,13 +844,13 @@ public final class Doctor {
         // ---- the controller's checks
 
         private void checkOperations(PreflightServers connections) {
-            if (!connections.statuses().containsKey(master)) {
+            if (!isMasterTrusted(connections)) {
                 for (Need need : List.of(Need.SWITCHOVER, Need.AUTO_FAILOVER)) {
                     add(null, need, State.UNKNOWN, "not checked without an admin login on the master");
                 }
                 return;
             }
-            ReparentPlanner.Plan plan = planner.plan(cluster, Request.switchover(null, Set.of(), ""));
+            ReparentPlanner.Plan plan = planner.plan(cluster, Request.switchover(null, Set.of(), ""), allowedUsers);
             conclude(Need.SWITCHOVER, plan.blockers(), "no blocker; would promote " + plan.candidate());
             List<Blocker> problems = new ArrayList<>();
             planner.checkAutoFailover(cluster, connections, problems).forEach((server, variables) -> {
@@ -814,7 +861,9 @@ public final class Doctor {
                     add(server, Need.AUTO_FAILOVER, State.AUTOMATIC, "set by --auto-failover: " + variables);
                 }
             });
-            String enable = "heliograph cluster configure " + cluster.alias() + " --auto-failover";
+            String enable = origin == Origin.REGISTERED
+                    ? "heliograph cluster configure " + cluster.alias() + " --auto-failover"
+                    : "apply the file with auto-failover: true";
             conclude(Need.AUTO_FAILOVER, problems, cluster.policy().isAutomatic() ? "on" : "can be enabled: " + enable);
             Readiness readiness = cluster.policy().isAutomatic()
                     ? controller.assess(cluster.alias()).orElse(null)

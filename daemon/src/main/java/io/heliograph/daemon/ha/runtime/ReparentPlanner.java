@@ -38,6 +38,7 @@ import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -148,13 +149,18 @@ public final class ReparentPlanner {
      * previous reparent is still repointing servers.
      */
     public Plan plan(RegisteredCluster cluster, Request request) {
+        return plan(cluster, request, Set.of());
+    }
+
+    /** @param allowedUsers database users that can write despite {@code read_only}, but, on the operator's word, do not */
+    public Plan plan(RegisteredCluster cluster, Request request, Set<String> allowedUsers) {
         RegisteredCluster now = cluster;
-        Plan plan = check(now, request);
+        Plan plan = check(now, request, allowedUsers);
         long end = System.nanoTime() + GRACE_PERIOD.toNanos();
         while (!plan.blockers().isEmpty() && now.isReparenting() && !now.isDemoting() && System.nanoTime() < end) {
             pause(GRACE_PERIOD.dividedBy(10));
             now = state.get().clusters().get(cluster.alias()).orElse(cluster);
-            plan = check(now, request);
+            plan = check(now, request, allowedUsers);
         }
         return plan;
     }
@@ -168,7 +174,7 @@ public final class ReparentPlanner {
         }
     }
 
-    private Plan check(RegisteredCluster cluster, Request request) {
+    private Plan check(RegisteredCluster cluster, Request request, Set<String> allowedUsers) {
         Monitoring monitoring = cluster.monitoringOrNull();
         if (monitoring == null) {
             return blocked(
@@ -191,7 +197,7 @@ public final class ReparentPlanner {
                     "this node has no MySQL login; set topology.mysql in its configuration");
         }
         try (PreflightServers servers = connect(cluster)) {
-            return check(cluster, request, servers);
+            return check(cluster, request, allowedUsers, servers);
         } catch (ServerError | IOException e) {
             return blocked(cluster, Kind.PROBE_FAILED, "a query failed during the checks: " + e.getMessage());
         }
@@ -536,7 +542,7 @@ public final class ReparentPlanner {
     }
 
     /** Adds to the {@link Preflight} the checks that need further queries. */
-    private Plan check(RegisteredCluster cluster, Request request, PreflightServers servers)
+    private Plan check(RegisteredCluster cluster, Request request, Set<String> allowedUsers, PreflightServers servers)
             throws ServerError, IOException {
         HostPort from = cluster.master().address();
         HostPort named = request.candidate();
@@ -563,12 +569,16 @@ public final class ReparentPlanner {
                     "the old master needs a replication user to rejoin: set topology.replication on every node");
         }
         if (!request.isFailover() && servers.statuses().containsKey(from)) {
-            for (String client : servers.get(from).privilegedClients(Duration.ofMillis(1_200))) {
-                preflight.block(
-                        Kind.PRIVILEGED_CLIENT,
-                        client
-                                + " can write despite read_only: revoke READ ONLY ADMIN from this user, or stop the client");
-            }
+            Set<String> skipped = new HashSet<>(allowedUsers);
+            // a pool has many connections of one user
+            servers.get(from).privilegedClients(Duration.ofMillis(1_200)).stream()
+                    .filter(client -> skipped.add(client.user()))
+                    .forEach(client -> preflight.block(
+                            Kind.PRIVILEGED_CLIENT,
+                            client
+                                    + " can write despite read_only: revoke READ ONLY ADMIN from this user, or stop the client."
+                                    + " If it never writes, as orchestrator with its recoveries off, add --allow-user "
+                                    + client.user()));
         }
         if (!request.isFailover() && !request.ignored().contains(Kind.UNDELIVERABLE)) {
             controller.undeliverable().forEach(problem -> preflight.block(Kind.UNDELIVERABLE, problem));

@@ -2,9 +2,16 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.ClusterSettings;
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
+import io.heliograph.command.RoleState;
+import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import java.util.stream.Stream;
@@ -56,7 +63,37 @@ public final class Declaration {
         return new SettingsPatch(declaration, servers).applyTo(null, servers.get(0));
     }
 
-    /** Renders settings in the {@link #canonical} form.  */
+    /** The cluster as it would be registered, before its automatic failover is enabled. For checks only: it has no keys and no revision. */
+    static RegisteredCluster cluster(String alias, HostPort master, ClusterSettings declared) {
+        FailoverPolicy wanted = declared.policy();
+        return new RegisteredCluster(
+                alias,
+                master,
+                "",
+                new Master(master, "", ""),
+                Revision.NONE,
+                0,
+                new Monitoring(
+                        declared.kind(),
+                        declared.servers(),
+                        declared.placement(),
+                        List.of(),
+                        List.of(),
+                        RoleState.NONE),
+                new FailoverPolicy(
+                        FailoverPolicy.Mode.MANUAL,
+                        SemiSync.NONE,
+                        wanted.isStrict(),
+                        wanted.maxDataLossMillis(),
+                        wanted.isSelfFencing(),
+                        wanted.noPromote(),
+                        wanted.timing(),
+                        false),
+                null,
+                FailoverRestrictions.NONE);
+    }
+
+    /** Renders settings in the {@link #canonical} form. */
     static ObjectNode of(@Nullable ClusterSettings settings) {
         if (settings == null) {
             return Json.object();

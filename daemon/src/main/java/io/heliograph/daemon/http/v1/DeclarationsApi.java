@@ -5,8 +5,6 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FailoverRestrictions;
-import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.rules.ServerNames;
@@ -25,7 +23,6 @@ import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.RegisteredCluster;
-import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.HashMap;
 import java.util.List;
@@ -204,7 +201,12 @@ public record DeclarationsApi(
                         : server + " is a second address of a listed server")
                 .toList();
         if (!failures.isEmpty()) {
-            throw noMaster(failures);
+            boolean hasError = declared.kind() == Monitoring.Kind.MYSQL
+                    && probes.values().stream().anyMatch(probe -> probe.state() == ProbeResult.State.FAILED);
+            Stream<String> advice = hasError
+                    ? Stream.of("to see what the servers lack, run heliograph doctor -f FILE " + alias)
+                    : Stream.of();
+            throw noMaster(Stream.concat(failures.stream(), advice).toList());
         }
         return probes;
     }
@@ -231,19 +233,8 @@ public record DeclarationsApi(
 
     private void checkReplication(
             String alias, ClusterSettings declared, HostPort master, Map<HostPort, ProbeResult> probes) {
-        RegisteredCluster planned = new RegisteredCluster(
-                alias,
-                master,
-                "",
-                new Master(master, "", ""),
-                Revision.NONE,
-                0,
-                new Monitoring(declared.kind(), declared.servers(), List.of()),
-                FailoverPolicy.NONE,
-                null,
-                FailoverRestrictions.NONE);
         ServerNames names = new ServerNames(
-                planned,
+                Declaration.cluster(alias, master, declared),
                 server -> probes.getOrDefault(server, ProbeResult.NOT_PROBED).server(),
                 server -> false,
                 this::isSameHost);

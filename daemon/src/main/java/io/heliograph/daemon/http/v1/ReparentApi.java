@@ -47,7 +47,8 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
     }
 
     private CompletableFuture<ApiResponse> switchover(ApiRequest request) {
-        ObjectNode body = Json.body(request.body(), List.of("candidate", "dryRun", "expected", "ignore", "reason"));
+        ObjectNode body =
+                Json.body(request.body(), List.of("allowUsers", "candidate", "dryRun", "expected", "ignore", "reason"));
         Request wanted = Request.switchover(
                 Fields.optionalAddress(body, "candidate").orElse(null), ignored(body), reason(body, "switchover"));
         return reparent(request, wanted, body);
@@ -116,7 +117,7 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
         String operation = (wanted.isFailover() ? "the failover of " : "the switchover of ") + alias;
         long maxLost = Fields.number(body, "maxLostTransactions", 0).orElse(Long.MAX_VALUE);
         boolean isDryRun = DryRuns.isRequested(request, body);
-        Plan plan = clusters.controller().planner().plan(cluster, wanted);
+        Plan plan = clusters.controller().planner().plan(cluster, wanted, Set.copyOf(Json.texts(body, "allowUsers")));
         ObjectNode json = describe(cluster, plan);
         if (isDryRun) {
             return CompletableFuture.completedFuture(

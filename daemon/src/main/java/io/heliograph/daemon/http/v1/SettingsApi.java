@@ -10,6 +10,7 @@ import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.Checklist;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.runtime.Doctor;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -270,13 +271,20 @@ public record SettingsApi(
         if (!(outcome instanceof WriteOutcome.Committed done)) {
             return outcome;
         }
-        return done.with(controller.doctor().check(node.cluster(alias), true).checks().stream()
-                .filter(check -> check.need() == Checklist.Need.REBUILD
-                        && (check.state() == Checklist.State.MISSING || check.state() == Checklist.State.WARNING))
-                .limit(1)
-                .map(check -> "an automatic rebuild may fail (" + (check.server() == null ? "" : check.server() + ": ")
-                        + check.message() + "); run " + Commands.doctor(alias))
-                .toList());
+        return done.with(
+                controller
+                        .doctor()
+                        .check(node.cluster(alias), Doctor.Origin.REGISTERED, true, Set.of())
+                        .checks()
+                        .stream()
+                        .filter(check -> check.need() == Checklist.Need.REBUILD
+                                && (check.state() == Checklist.State.MISSING
+                                        || check.state() == Checklist.State.WARNING))
+                        .limit(1)
+                        .map(check -> "an automatic rebuild may fail ("
+                                + (check.server() == null ? "" : check.server() + ": ") + check.message() + "); run "
+                                + Commands.doctor(alias))
+                        .toList());
     }
 
     /** Without automatic failover, the leader no longer enables the ACKs of a restarted replica. */

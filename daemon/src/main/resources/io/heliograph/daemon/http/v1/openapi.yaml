@@ -261,6 +261,9 @@ paths:
               type: object
               properties:
                 rebuild: { description: Include what a rebuild needs; implied if automatic rebuild is on., type: boolean, default: false }
+                allowUsers: { description: As in a switchover., type: array, items: { type: string } }
+                declaration: { description: "Check these servers and settings instead; the cluster need not be registered. Needs the role admin.", $ref: "#/components/schemas/Declaration" }
+                master: { description: "With a declaration: the master, in case the nodes cannot determine it.", $ref: "#/components/schemas/HostPort" }
               additionalProperties: false
       responses:
         "200": { description: "The checklist, also if something is missing.", content: { application/json: { schema: { $ref: "#/components/schemas/Checklist" } } } }
@@ -444,6 +447,7 @@ paths:
                 expected: { description: "Respond with 409 unless this is the master, as it was in a dry run.", $ref: "#/components/schemas/HostPort" }
                 dryRun: { type: boolean, description: "Only runs the checks." }
                 ignore: { description: "Blockers to override.", type: array, items: { enum: [hook-veto, undeliverable, privileged-client, maintenance, suspected-errant-transactions, purged-transactions, older-version] } }
+                allowUsers: { description: "Database users whose connections are no privileged-client blocker, because they do not write.", type: array, items: { type: string } }
                 reason: { type: string, maxLength: 1000 }
               additionalProperties: false
       responses:
@@ -1036,6 +1040,7 @@ components:
       properties:
         alias: { type: string }
         master: { $ref: "#/components/schemas/HostPort" }
+        masterUnknown: { type: boolean, description: "Whether the nodes cannot determine the master of a declaration. Another server then stands in for it, and has the master's accounts." }
         ok: { type: boolean, description: Whether no check is missing or unknown. }
         checks:
           type: array

@@ -111,6 +111,11 @@ public class RouteAccessTest {
                         .call("POST", "/v1/clusters/fresh/acknowledge", "{\"server\":\"db2:3306\"}", writer)
                         .status())
                 .isEqualTo(403);
+        String declared = "{\"declaration\":{\"servers\":[\"db1:3306\",\"db2:3306\"]}}";
+        assertThat(node.client
+                        .call("POST", "/v1/clusters/fresh/doctor", declared, writer)
+                        .status())
+                .isEqualTo(403);
         assertThat(send("GET", "/v1/clusters/fresh", "reader").status()).isEqualTo(404);
     }
 

@@ -227,6 +227,13 @@ class OpenApiTest {
             awaitTopology(node, "/readiness/candidate", two.address().toString());
             call(node, "POST", orders + "/promotion", "{'master':'" + one.address() + "'}", 200);
             call(node, "POST", orders + "/doctor", "{}", 200);
+            String declaration = "{'servers':['" + one.address() + "','" + two.address() + "']}";
+            call(
+                    node,
+                    "POST",
+                    "/v1/clusters/new/doctor",
+                    "{'allowUsers':['x'],'declaration':" + declaration + "}",
+                    200);
             assertThat(call(node, "POST", orders + "/switchover", "{'dryRun':true}", 200)
                             .at("/readiness/ready")
                             .asBoolean())

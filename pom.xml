@@ -34,6 +34,7 @@
     <consul-client.version>1.5.3</consul-client.version>
     <curator.version>5.9.0</curator.version>
     <sqlite-jdbc.version>3.54.1.0</sqlite-jdbc.version>
+    <commonmark.version>0.28.0</commonmark.version>
     <picocli.version>4.7.7</picocli.version>
     <testcontainers.version>2.0.5</testcontainers.version>
 
@@ -259,6 +260,21 @@
         <groupId>org.xerial</groupId>
         <artifactId>sqlite-jdbc</artifactId>
         <version>${sqlite-jdbc.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.commonmark</groupId>
+        <artifactId>commonmark</artifactId>
+        <version>${commonmark.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.commonmark</groupId>
+        <artifactId>commonmark-ext-gfm-tables</artifactId>
+        <version>${commonmark.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.commonmark</groupId>
+        <artifactId>commonmark-ext-heading-anchor</artifactId>
+        <version>${commonmark.version}</version>
       </dependency>
       <dependency>
         <!-- StaticFiles names this version, too. -->

@@ -52,14 +52,13 @@ follow() {
 }
 sql() { on "$1" mysql --batch --skip-column-names -e "$2"; }
 has_rows() { [ "$(sql "$1" 'select count(*) from shop.orders')" = "$2" ]; }
-prints() { [[ "$(as_operator "$1")" == *"$2"* ]]; }
 
 # What every machine has before the tutorial: the host names, and an operator with ssh and sudo.
 prepare_base() {
   local base="$work/base" i
   printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$base/usr/sbin/policy-rc.d"
   (nspawn --directory="$base" --machine="$prefix" --setenv=DEBIAN_FRONTEND=noninteractive bash -euc '
-    apt-get -y -q --no-install-recommends install openssh-server sudo
+    apt-get -y -q --no-install-recommends install openssh-server sudo haproxy
     systemctl enable ssh
     useradd --create-home --shell /bin/bash operator1
     echo "operator1 ALL=(ALL) NOPASSWD: ALL" >/etc/sudoers.d/operator1
@@ -128,8 +127,8 @@ start_cluster() {
   done
 }
 
-# A command that is repeated on each host counts once.
-commands="$(blocks '[0-9]' | sed -E 's/^for n in [0-9 ]+; do (.*); done$/\1/; s/db(\$n|[0-9])/db/' | sort -u | wc -l)"
+# The commands until automatic failover is on. One that is repeated on each host counts once.
+commands="$(blocks '[1-5]' | sed -E 's/^for n in [0-9 ]+; do (.*); done$/\1/; s/db(\$n|[0-9])/db/' | sort -u | wc -l)"
 [ "$commands" -le 15 ] || fail "the tutorial has $commands commands, more than 15"
 grep -q "^In $commands commands" "$page" || fail "the tutorial has $commands commands, but names another number"
 
@@ -143,21 +142,23 @@ start_cluster
 
 started=$SECONDS
 blocks '[1-5]' | tail -n +2 | follow
-sql db1 'insert into shop.orders values (2)'
-blocks 6 | head -n 1 | follow
-await prints "$(blocks 6 | tail -n 1)" 'automatic failover'
-blocks 6 | tail -n 1 | follow
 seconds=$((SECONDS - started))
 
+# The application runs in the background of the operator's shell, so these steps share one.
+as_operator "$(blocks '[67]')" >>"$work/tutorial.log" 2>&1 || fail "a command of step 6 or 7 failed"
 master="$(as_operator 'heliograph kv get mysql/master/orders/hostname')"
 [[ "$master" == db[23] ]] || fail "the published master is '$master'"
-[ "$(sql "$master" 'select @@read_only')" = 0 ] || fail "the new master $master is read-only"
-on "$master" timeout 30 mysql -e 'insert into shop.orders values (3)' || fail "the new master $master does not commit"
-has_rows "$master" 3 || fail "the new master $master lacks an acknowledged row"
+acknowledged="$(as_operator 'cat acknowledged.log')"
+[ "$(cut -f 2 <<<"$acknowledged" | uniq | wc -l)" = 2 ] || fail "the application did not write to two masters in turn"
+[ "$(tail -n 1 <<<"$acknowledged" | cut -f 1)" = 300 ] || fail "the application's last write failed"
+lost="$(comm -23 <(cut -f 1 <<<"$acknowledged" | sort) <(sql "$master" 'select id from tutorial.writes' | sort))"
+[ -z "$lost" ] || fail "the new master $master lacks acknowledged rows: $lost"
 
-blocks Afterwards | follow
-for db in db1 db2 db3; do await has_rows "$db" 3; done
+blocks 8 | follow
+sql "$master" 'insert into shop.orders values (2)'
+for db in db1 db2 db3; do await has_rows "$db" 2; done
 await as_operator 'heliograph doctor orders && heliograph status --check'
 
 sed -E '/^(Reading|Building|Selecting|Preparing|Unpacking|Setting|Get:|\(Reading|debconf)/d' "$work/tutorial.log"
-echo "tutorial: $commands commands; $seconds s from the package to a failover on $(sql "$master" 'select version()')"
+echo "tutorial: $commands commands; $seconds s from the package to automatic failover on $(sql "$master" 'select version()');" \
+  "$(wc -l <<<"$acknowledged") of 300 writes acknowledged"

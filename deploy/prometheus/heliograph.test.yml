@@ -75,6 +75,7 @@ tests:
           - { value: 1, labels: '{alertname="HeliographNoQuorum"}' }
 
   - name: a dead master is critical after 10 seconds; missing replicas are a warning after 30 seconds; severity ok never fires
+    external_labels: { runbooks_url: "https://dc1:3000" }
     interval: 15s
     input_series:
       - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc1"}', values: '1x80' }
@@ -93,6 +94,7 @@ tests:
             exp_annotations:
               summary: "Applications cannot write safely to cluster orders: dead-master"
               description: "heliograph cluster show orders shows the probe results and the next step."
+              runbook_url: "https://dc1:3000/docs/runbooks/dead-master.md"
     promql_expr_test:
       - expr: 'count by (alertname, cluster) (ALERTS{alertstate="firing"})'
         eval_time: 10m

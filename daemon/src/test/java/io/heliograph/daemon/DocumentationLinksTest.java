@@ -62,14 +62,24 @@ class DocumentationLinksTest {
 
     @Test
     void when_a_page_exists_then_the_index_links_to_it() throws IOException {
-        Path index = DOCS.resolve("README.md");
-        List<Path> listed =
-                matches(RELATIVE_LINK, prose(index)).stream().map(DOCS::resolve).toList();
+        List<Path> listed = new ArrayList<>(List.of(DOCS.resolve("README.md")));
+        for (Path directory : List.of(DOCS, DOCS.resolve("runbooks"))) {
+            matches(RELATIVE_LINK, prose(directory.resolve("README.md")))
+                    .forEach(link -> listed.add(directory.resolve(link)));
+        }
 
-        assertThat(pages(DOCS))
-                .filteredOn(page -> !page.equals(index))
-                .isNotEmpty()
-                .isSubsetOf(listed);
+        assertThat(pages(DOCS)).isNotEmpty().isSubsetOf(listed);
+    }
+
+    @Test
+    void when_a_page_is_a_tutorial_or_a_guide_then_it_has_at_most_1500_words() throws IOException {
+        for (String kind : List.of("tutorial", "how-to")) {
+            for (Path page : pages(DOCS.resolve(kind))) {
+                assertThat(Files.readString(page).split("\\s+").length)
+                        .as("%s", page)
+                        .isLessThanOrEqualTo(1_500);
+            }
+        }
     }
 
     private static boolean resolves(Path directory, String link) throws IOException {

@@ -62,8 +62,8 @@ final class StatusCommand extends ClientCommand {
     }
 
     /** Reads the status from a node that knows the leader, if there is one. */
-    private JsonNode read() {
-        return api().get("/v1/status", status -> hasLeader(status.path("nodes")));
+    private static JsonNode read(ApiClient api) {
+        return api.get("/v1/status", status -> hasLeader(status.path("nodes")));
     }
 
     /** Follows the Nagios plugin API: one line of output, and exit codes 0 to 3. */
@@ -71,7 +71,7 @@ final class StatusCommand extends ClientCommand {
         boolean isJson = false;
         try {
             isJson = isJson();
-            JsonNode status = read();
+            JsonNode status = read(api());
             JsonNode headline = status.path("headline");
             int problems = status.path("problems").size();
             if (!printedAsJson(status)) {
@@ -105,9 +105,10 @@ final class StatusCommand extends ClientCommand {
             nodes = api().get("/v1/nodes", StatusCommand::hasLeader); // scripts rely on this array
             printedAsJson(nodes);
         } else {
-            JsonNode status = read();
+            ApiClient api = api();
+            JsonNode status = read(api);
             nodes = status.path("nodes");
-            printProblems(status);
+            printProblems(status, api);
             printNodes(nodes);
             printStores(nodes);
         }
@@ -115,11 +116,11 @@ final class StatusCommand extends ClientCommand {
     }
 
     /** The headline replaces the first problem. */
-    private void printProblems(JsonNode status) {
-        printLine(sentence(status.path("headline"), ""));
+    private void printProblems(JsonNode status, ApiClient api) {
+        printProblem(status.path("headline"), api);
         JsonNode problems = status.path("problems");
         for (int i = 1; i < Math.min(problems.size(), MAX_PROBLEMS); i++) {
-            printLine(sentence(problems.path(i), ""));
+            printProblem(problems.path(i), api);
         }
         if (problems.size() > MAX_PROBLEMS) {
             printLine("and " + (problems.size() - MAX_PROBLEMS)
@@ -127,6 +128,14 @@ final class StatusCommand extends ClientCommand {
         }
         status.path("pauses").forEach(pause -> printLine("PAUSED: " + pause.asText()));
         out().println();
+    }
+
+    private void printProblem(JsonNode statement, ApiClient api) {
+        printLine(sentence(statement, ""));
+        String runbook = statement.path("runbook").asText();
+        if (!runbook.isEmpty()) {
+            printLine("  runbook: " + api.urlOf(runbook));
+        }
     }
 
     private static boolean hasLeader(JsonNode nodes) {

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * here, and generate {@code docs/reference/configuration.md} (CONTRIBUTING.md). Checks that need more than one key, or a file, are in
  * {@link ConfigurationLoader}.
  *
- * @param group Name of the Raft group, the same on every node. It owns the stores ([recovery.md](../how-to/recovery.md)).
+ * @param group Name of the Raft group, the same on every node. It owns the stores ([ADR 6](../design/adr/0006-what-a-store-keeps-besides-the-keys.md)).
  * @param stores this node's stores, without the internal one
  */
 public record Configuration(
@@ -75,7 +75,7 @@ public record Configuration(
      * @param id Id of this node; must be listed in `raft.members`.
      * @param dataDir Directory of the Raft log, the snapshots and the internal store. Only one process can use it.
      * @param dataCentre Data centre of this node, as in `--server HOST:PORT@DC`, for self-fencing
-     *     ([failover.md](../how-to/fencing.md#self-fencing)). The node's id if unset.
+     *     ([self-fencing.md](../how-to/self-fencing.md)). The node's id if unset.
      */
     public record Node(
             @Key(type = Key.NAME) String id,
@@ -259,7 +259,7 @@ public record Configuration(
      * @param blankAfter When the master has been dead for this long, its keys are emptied, so that proxies stop routing to it
      *     ([topology.md](topology.md#a-dead-master)). Never if unset.
      * @param failoverLimit At most this many automatic failovers that may lose data start in the group in any `failover-limit-period`
-     *     ([fencing.md](../how-to/fencing.md#limit-simultaneous-failovers)). The leader's value applies.
+     *     ([failover-limit.md](../runbooks/failover-limit.md)). The leader's value applies.
      * @param failoverLimitPeriod The period of `failover-limit`.
      */
     public record Topology(
@@ -315,7 +315,7 @@ public record Configuration(
      * @param user Database user for probes. Without this block, the node does not monitor this kind of database.
      * @param passwordFile File with the password of the user.
      * @param ca CA certificates of the servers (PEM). Without them, connections have no TLS.
-     * @param certificate Certificate of this node (PEM), which the servers can require ([access.md](../how-to/access.md#databases)). Needs `ca` and
+     * @param certificate Certificate of this node (PEM), which the servers can require ([database-logins.md](../how-to/database-logins.md)). Needs `ca` and
      *     `key`.
      * @param key Private key of the certificate (PEM, not encrypted).
      * @param trustServerKeys Whether to send the password without TLS, encrypted with the RSA public key that the MySQL server
@@ -393,7 +393,7 @@ public record Configuration(
      * @param blankWithoutQuorum After this time without a quorum, the node empties the keys of all masters in this store
      *     ([stores.md](../how-to/stores.md#an-isolated-data-centre)). Never if unset.
      * @param standbyFor Name of the same store on its own node, such as `dc3/consul`. This node then keeps it current, too
-     *     ([stores.md](../how-to/stores.md#a-standby-writer)).
+     *     ([standby-writer.md](../how-to/standby-writer.md)).
      * @param layout keys and values of a master
      */
     public record StoreOptions(
@@ -481,12 +481,12 @@ public record Configuration(
     }
 
     /**
-     * @param url URL of the local Consul agent. `CONSUL_HTTP_ADDR` can replace it ([stores.md](../how-to/stores.md#consuls-environment-variables)).
+     * @param url URL of the local Consul agent. `CONSUL_HTTP_ADDR` can replace it ([consul.md](../how-to/stores/consul.md#consuls-environment-variables)).
      * @param tokenFile File of the ACL token. Changes apply within a second. Default: `CONSUL_HTTP_TOKEN_FILE`, or the token in
      *     `CONSUL_HTTP_TOKEN`.
      * @param tls certificates for an {@code https} URL; null for Java's default truststore
      * @param datacenters Consul datacenters to write to through this agent. A variable can only set `local` or `all`.
-     * @param services Whether to publish each master as a Consul service, too ([stores.md](../how-to/stores.md#consul)).
+     * @param services Whether to publish each master as a Consul service, too ([consul.md](../how-to/stores/consul.md)).
      * @param serviceName Name of a master's service. After a change, the services are renamed.
      * @param serviceTags Tags of a master's service; they can contain `{alias}`.
      * @param environment settings that only Consul's environment variables can give

@@ -24,7 +24,7 @@ public final class SecurityWarnings {
                 warnings.add(
                         "CONSUL NOT VERIFIED: with CONSUL_HTTP_SSL_VERIFY=false, anyone on the way to store "
                                 + store.name()
-                                + " can read its token and change masters; set tls.ca and tls.server-name, see docs/how-to/stores.md");
+                                + " can read its token and change masters; set tls.ca and tls.server-name, see docs/how-to/stores/consul.md");
             }
         }
         Configuration.Http http = configuration.http();

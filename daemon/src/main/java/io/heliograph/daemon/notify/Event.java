@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.heliograph.daemon.ha.explain.Runbooks;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.notify.Problems.Problem;
 import io.heliograph.daemon.notify.Problems.Subject;
@@ -102,7 +103,7 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
     }
 
     /**
-     * Adds the field {@code url}: the subject's view of the web page.
+     * Adds the field {@code url}, the subject's view of the web page; and to a condition that holds, the field {@code runbook}.
      *
      * @param node base URL of the node that serves the page; empty if it is unknown
      */
@@ -112,10 +113,15 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
                         + URLEncoder.encode(subject.name(), StandardCharsets.UTF_8)
                                 .replace("+", "%20")
                 : "nodes";
-        return node.isEmpty()
-                ? this
-                : new Event(
-                        priority, subject, id, json.deepCopy().put("url", node.replaceFirst("/$", "") + "/#/" + view));
+        if (node.isEmpty()) {
+            return this;
+        }
+        String base = node.replaceFirst("/$", "");
+        ObjectNode linked = json.deepCopy().put("url", base + "/#/" + view);
+        if (priority == Priority.CRITICAL || priority == Priority.WARNING) {
+            linked.put("runbook", base + Runbooks.path(json.path("condition").asText()));
+        }
+        return new Event(priority, subject, id, linked);
     }
 
     boolean isMasterChange() {

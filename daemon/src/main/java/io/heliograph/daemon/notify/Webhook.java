@@ -224,10 +224,15 @@ final class Webhook implements Receiver {
         String severity = event.path("severity").asText();
         String subject = event.path("cluster").asText(event.path("node").asText());
         String link = event.path("url").asText();
+        String runbook = event.path("runbook").asText();
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         return switch (form) {
             case EVENT -> event;
-            case SLACK -> body.put("text", forChat(text) + (link.isEmpty() ? "" : "\n" + link));
+            case SLACK -> body.put(
+                    "text",
+                    forChat(text)
+                            + (link.isEmpty() ? "" : "\n" + link)
+                            + (runbook.isEmpty() ? "" : "\nRunbook: " + runbook));
             case TEAMS -> {
                 ObjectNode card = body.put("type", "message")
                         .putArray("attachments")
@@ -249,6 +254,13 @@ final class Webhook implements Receiver {
                             .put("title", "Show " + subject)
                             .put("url", link);
                 }
+                if (!runbook.isEmpty()) {
+                    card.withArrayProperty("actions")
+                            .addObject()
+                            .put("type", "Action.OpenUrl")
+                            .put("title", "Runbook")
+                            .put("url", runbook);
+                }
                 yield body;
             }
             case PAGERDUTY -> {
@@ -263,6 +275,12 @@ final class Webhook implements Receiver {
                             .put("severity", severity);
                     if (!link.isEmpty()) {
                         body.putArray("links").addObject().put("href", link).put("text", "Show " + subject);
+                    }
+                    if (!runbook.isEmpty()) {
+                        body.withArrayProperty("links")
+                                .addObject()
+                                .put("href", runbook)
+                                .put("text", "Runbook");
                     }
                 }
                 yield body;

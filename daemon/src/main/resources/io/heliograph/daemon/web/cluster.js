@@ -2,7 +2,7 @@
 
 import * as actions from "./actions.js";
 import { html, nothing, render, svg } from "./lit-html.js";
-import { blockers, button, change, command, deniedNote, duration, empty, mark, outcome, table, time, timeline, until, verdict } from "./parts.js";
+import { blockers, button, change, command, deniedNote, duration, empty, mark, outcome, runbook, table, time, timeline, until, verdict } from "./parts.js";
 
 export const RECENT_CHANGES = 3;
 
@@ -31,13 +31,19 @@ function serverCard(server, topology, denied) {
     ["Blocker", server.health.severity === "ok" && server.blocker],
   ];
   return html`<article class="card server ${isMaster ? "leading" : ""}" data-server=${server.server} data-source=${server.source ?? nothing} data-receiving=${server.receiving}>
-    <h4><code>${server.server}</code></h4>
-    <p><strong>${isMaster ? "Master" : "Replica"}</strong> ${verdict(server.health)}</p>
-    <dl>${facts.filter(([, value]) => value).map(([name, value]) => html`<dt>${name}</dt><dd>${value}</dd>`)}</dl>
-    ${maintenance
-      ? button("End maintenance…", denied, () => actions.endMaintenance(topology.alias, server.server), "small")
-      : button("Maintenance…", denied, () => actions.beginMaintenance(topology.alias, server.server), "small")}
-    ${canRebuild ? button("Rebuild…", denied, () => actions.rebuild(topology, server.server), "small") : nothing}
+    <div class="bar">
+      <h4><code>${server.server}</code></h4>
+      <p><strong>${isMaster ? "Master" : "Replica"}</strong> ${verdict(server.health)}</p>
+    </div>
+    <dl>${facts.filter(([, value]) => value).map(([name, value]) => html`<div><dt>${name}</dt> <dd>${value}</dd></div>`)}</dl>
+    <div class="bar">
+      ${maintenance
+        ? button("End maintenance…", denied, () => actions.endMaintenance(topology.alias, server.server), "small")
+        : button("Maintenance…", denied, () => actions.beginMaintenance(topology.alias, server.server), "small")}
+      ${canRebuild ? button("Rebuild…", denied, () => actions.rebuild(topology, server.server), "small") : nothing}
+      ${topology.monitoring.prefer.includes(server.server) ? html`<span class="tag">preferred</span>` : nothing}
+      ${topology.monitoring.noPromote.includes(server.server) ? html`<span class="tag excluded">never promoted</span>` : nothing}
+    </div>
   </article>`;
 }
 
@@ -72,7 +78,7 @@ export function drawArrows() {
       return nothing;
     }
     const top = to.top - origin.top;
-    const line = `M${centre(from)},${from.bottom - origin.top} V${top - 20} H${centre(to)} V${top - 2}`;
+    const line = `M${centre(from)},${from.bottom - origin.top} V${top - 14} H${centre(to)} V${top - 2}`;
     return svg`<path class=${card.dataset.receiving === "true" ? "receiving" : "stopped"} d=${line} /><path d="M${centre(to) - 5},${top - 9} l5,7 l5,-7" />`;
   });
   render(arrows, canvas);
@@ -162,7 +168,7 @@ function conditions({ blank, severity, conditions = [] }) {
     return nothing;
   }
   const item = (each) => html`<div data-condition=${each.name}>
-    <p>${mark(each.severity)} ${each.message} <span class="soft">Since ${time(each.since)}</span></p>
+    <p>${mark(each.severity)} ${each.message} <span class="soft">Since ${time(each.since)}</span> ${runbook(`/docs/runbooks/${each.name}.md`)}</p>
     ${each.command.startsWith("heliograph cluster show ") ? nothing : command(each.command)}
   </div>`;
   return html`<section id="condition" class="banner ${severity}" role="status">

@@ -101,7 +101,7 @@ function draw() {
       <main tabindex="-1">${offeredToken ? tokenQuestion() : nothing}${content()}</main>
       <footer class="soft">
         ${headerData ? html`<span id="live">${isLive ? "Live" : "Polling every " + POLL_MS / 1000 + " s"}, updated ${time(loadedAt)}</span> <span>Version ${node?.version}</span>` : nothing}
-        <a href="v1/openapi.yaml">API</a>
+        <a href="docs/README.md">Documentation</a> <a href="v1/openapi.yaml">API</a>
       </footer>`,
     document.getElementById("page")
   );

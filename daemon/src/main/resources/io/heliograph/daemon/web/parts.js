@@ -55,6 +55,9 @@ export function command(text) {
   return text ? html`<span class="command"><code>${text}</code><button type="button" class="small" aria-live="polite" @click=${copy}>Copy</button></span>` : nothing;
 }
 
+// The path is relative, so that the link works behind a path prefix.
+export const runbook = (path) => (path ? html`<a class="runbook" href=${"." + path} target="_blank">Runbook</a>` : nothing);
+
 // denied: why the caller may not press it; the view prints that once, with deniedNote.
 export function button(label, denied, onClick, style = "") {
   return html`<button type="button" class=${style} ?disabled=${Boolean(denied)} title=${denied ?? nothing} @click=${onClick}>${label}</button>`;

@@ -2,7 +2,7 @@
 
 import * as actions from "./actions.js";
 import { html, nothing } from "./lit-html.js";
-import { button, change, clusterLink, command, deniedNote, duration, empty, mark, plural, table, time, verdict } from "./parts.js";
+import { button, change, clusterLink, command, deniedNote, duration, empty, mark, plural, runbook, table, time, verdict } from "./parts.js";
 
 const MAX_PAUSES = 3;
 const MAX_WAITING = 10;
@@ -24,12 +24,12 @@ export function signIn(problem, onToken) {
   </form>`;
 }
 
-export function headline({ headline: { severity, text, advice, command: next }, others, pauses: allPauses }) {
+export function headline({ headline: { severity, text, advice, command: next, runbook: path }, others, pauses: allPauses }) {
   const pauses = allPauses.filter((pause) => !advice.includes(pause.split(";")[0])); // the advice can quote one
   const more = pauses.length > MAX_PAUSES ? [plural(pauses.length - MAX_PAUSES, "more pause")] : [];
   return html`<section id="headline" class="banner ${severity}" role="status">
     <p class="title">${mark(severity)} ${text}</p>
-    ${advice ? html`<p>${next ? advice.replace(". Run: " + next, "") : advice}</p>` : nothing} ${command(next)}
+    ${advice ? html`<p>${next ? advice.replace(". Run: " + next, "") : advice} ${runbook(path)}</p>` : nothing} ${command(next)}
     ${others ? html`<p>Also: ${others}</p>` : nothing}
     ${[...pauses.slice(0, MAX_PAUSES), ...more].map((pause) => html`<p class="soft">${pause}</p>`)}
   </section>`;

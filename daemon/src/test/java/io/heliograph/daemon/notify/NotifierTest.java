@@ -225,17 +225,19 @@ class NotifierTest {
         assertThat(events.get(2).path("kind").asText()).isEqualTo("published");
         String link = "http://127.0.0.1:" + node.port() + "/#/clusters/a";
         assertThat(events).extracting(event -> event.path("url").asText()).containsOnly(link);
+        String runbook = "http://127.0.0.1:" + node.port() + "/docs/runbooks/dead-master.md";
+        assertThat(events).extracting(event -> event.path("runbook").asText()).containsExactly(runbook, "", "");
         assertThat(Webhook.body(NotificationForm.SLACK, events.get(0), null).toString())
-                .isEqualTo("{\"text\":\"" + sentence + "\\n" + link + "\"}");
+                .isEqualTo("{\"text\":\"" + sentence + "\\n" + link + "\\nRunbook: " + runbook + "\"}");
         assertThat(Webhook.body(NotificationForm.TEAMS, events.get(0), null).findValuesAsText("url"))
-                .containsExactly(link);
+                .containsExactly(link, runbook);
         assertThat(Webhook.body(NotificationForm.TEAMS, events.get(0), null)
                         .at("/attachments/0/content/body/0/text")
                         .asText())
                 .isEqualTo(sentence);
         Path key = Files.writeString(directory.resolve("key"), "0123456789abcdef0123456789abcdef\n");
         ObjectNode alert = Webhook.body(NotificationForm.PAGERDUTY, events.get(0), SecretFile.open(key));
-        assertThat(alert.at("/links/0/href").asText()).isEqualTo(link);
+        assertThat(alert.findValuesAsText("href")).containsExactly(link, runbook);
         assertThat(alert.path("routing_key").asText()).hasSize(32);
         assertThat(alert.path("event_action").asText()).isEqualTo("trigger");
         assertThat(alert.at("/payload/severity").asText()).isEqualTo("critical");

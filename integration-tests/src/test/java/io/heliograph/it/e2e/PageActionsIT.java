@@ -75,6 +75,10 @@ class PageActionsIT extends ReparentFixture {
         page.awaitText(server(1), "Master", "writable", "MariaDB", "GTID 0-1", "waits for 1 ACK");
         page.awaitText(server(2), "Source " + address(1), "Lag 0 s", "sends ACKs", "Errant none");
         assertThat(page.count(".diagram path.receiving")).isEqualTo(2);
+        group.awaitLeader()
+                .patch("/v1/clusters/orders", Map.of("prefer", List.of(address(2))))
+                .orThrow();
+        page.awaitText(server(2), "preferred");
 
         page.press("Pause…");
         page.type("for", "soon");

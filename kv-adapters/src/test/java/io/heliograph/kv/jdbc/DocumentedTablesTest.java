@@ -14,8 +14,8 @@ class DocumentedTablesTest {
     @CsvSource({"MARIADB, MariaDB and MySQL", "POSTGRESQL, PostgreSQL", "SQLITE, SQLite"})
     void when_a_table_is_documented_then_it_equals_the_one_that_the_adapter_creates(Dialect dialect, String heading)
             throws Exception {
-        String document = Files.readString(Path.of("..", "docs", "how-to", "stores.md"));
-        String section = document.substring(document.indexOf("\n### " + heading + "\n"));
+        String document = Files.readString(Path.of("..", "docs", "how-to", "stores", "sql.md"));
+        String section = document.substring(document.indexOf("\n## " + heading + "\n"));
         String block = section.substring(section.indexOf("```sql\n") + 7);
 
         assertThat(squeezed(block.substring(0, block.indexOf(';'))))

@@ -73,6 +73,11 @@ public final class ApiClient {
         return this;
     }
 
+    /** The URL of a path on the node that has responded last; on the first node, if none has. */
+    public String urlOf(String path) {
+        return (current == null ? endpoints.get(0) : current) + path;
+    }
+
     public static ObjectNode object() {
         return JsonNodeFactory.instance.objectNode();
     }

@@ -3,7 +3,7 @@ package io.heliograph.daemon.ha.explain;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.net.HostPort;
 
-/** The next step for each {@link Condition}. The table in {@code docs/how-to/on-call.md} is generated from this class. */
+/** The next step for each {@link Condition}. {@link Runbooks} leads to the longer advice. */
 public final class Advice {
 
     public static final String REJOIN_IS_PENDING = "its rejoin is pending; a pause or maintenance delays it";

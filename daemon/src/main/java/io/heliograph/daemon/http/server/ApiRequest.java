@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import org.eclipse.jetty.http.HttpHeader;
 import org.eclipse.jetty.server.Request;
 import org.eclipse.jetty.util.Fields;
 import org.jspecify.annotations.Nullable;
@@ -82,6 +83,11 @@ public final class ApiRequest {
 
     boolean isDryRun() {
         return isDryRun;
+    }
+
+    /** Whether the header {@code Accept} names HTML, as that of a browser does. */
+    public boolean acceptsHtml() {
+        return request.getHeaders().contains(HttpHeader.ACCEPT, "text/html");
     }
 
     public boolean isDelete() {

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.Runbooks;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
@@ -52,15 +53,17 @@ record Headline(Statement worst, String others, List<Statement> problems) {
      * @param text the problem, such as {@code orders has no working master}
      * @param advice the reason, and what to do; ends with the command if there is one
      * @param command a complete command that helps; empty if there is none
+     * @param runbook see {@link Runbooks#path}; empty if all is well
      */
-    record Statement(Severity severity, String text, String advice, String command) {
+    record Statement(Severity severity, String text, String advice, String command, String runbook) {
 
         ObjectNode json() {
             return Json.object()
                     .put("severity", severity.text())
                     .put("text", text)
                     .put("advice", advice)
-                    .put("command", command);
+                    .put("command", command)
+                    .put("runbook", runbook);
         }
     }
 
@@ -83,31 +86,31 @@ record Headline(Statement worst, String others, List<Statement> problems) {
     }
 
     /** Kinds of problems; of the same severity, the first is the worst. */
-    private enum Kind {
+    enum Kind {
         FAILOVER_LIMIT("holds failovers back", "hold failovers back"),
         NO_MASTER("has no working master", "have no working master"),
         NO_LEADER("has no leader", "have no leader"),
         UNREACHABLE_MASTER("has a master that the nodes cannot reach", "have masters that the nodes cannot reach"),
         ONLY_COPY("can lose writes", "can lose writes"),
         FULL_MASTER("has a master that refuses new connections", "have masters that refuse new connections"),
-        BLANKED("has no masters", "have no masters"),
+        STORE_BLANKED("has no masters", "have no masters"),
         RESTORE_CONFLICT("needs a decision", "need a decision"),
-        FENCED("gets no new masters", "get no new masters"),
-        DIVIDED("is in another group", "are in different groups"),
+        STORE_FENCED("gets no new masters", "get no new masters"),
+        SEVERAL_GROUPS("is in another group", "are in different groups"),
         OLD_MASTER("names an old master", "name old masters"),
-        OUTDATED("may lead applications to old masters", "may lead applications to old masters"),
+        STORE_OUTDATED("may lead applications to old masters", "may lead applications to old masters"),
         CERTIFICATE_EXPIRED("has expired", "have expired"),
-        SILENT("does not respond", "do not respond"),
-        STARTING("is starting", "are starting"),
-        DOWN("is down", "are down"),
+        NODE_DOWN("does not respond", "do not respond"),
+        NODE_STARTING("is starting", "are starting"),
+        STORE_DOWN("is down", "are down"),
         UNPUBLISHED("is not published", "are not published"),
         PROBES_LATE("are late", "are late"),
         CONDITION("needs attention", "need attention"),
         NOTIFICATIONS_FAILING("do not arrive", "do not arrive"),
 
-        BEHIND("lags behind", "lag behind"),
-        FAULTY("reports an error", "report errors"),
-        DRIFTED("was changed by another client", "were changed by another client"),
+        STORE_LAGGING("lags behind", "lag behind"),
+        STORE_ERROR("reports an error", "report errors"),
+        DRIFT("was changed by another client", "were changed by another client"),
         CONFIGURATION_INVALID("has an error", "have errors"),
         DNS_MISMATCH("gives a suspect address for a master", "give suspect addresses for a master"),
         CERTIFICATE_EXPIRES("expires soon", "expire soon"),
@@ -126,7 +129,12 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         }
     }
 
-    private record Problem(Kind kind, Severity severity, String name, String reason, String command) {
+    /** @param condition names the runbook. For a cluster, it is more specific than the kind */
+    private record Problem(Kind kind, String condition, Severity severity, String name, String reason, String command) {
+
+        Problem(Kind kind, Severity severity, String name, String reason, String command) {
+            this(kind, kind.text(), severity, name, reason, command);
+        }
 
         Statement about(List<String> names) {
             String others = names.size() > MAX_NAMES ? " and " + (names.size() - MAX_NAMES) + " more" : "";
@@ -136,7 +144,8 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                     names.stream().limit(MAX_NAMES).collect(Collectors.joining(", ")) + others + " "
                             + (names.size() > 1 ? kind.many : kind.one),
                     command.isEmpty() ? advice : advice + ". Run: " + command,
-                    command);
+                    command,
+                    Runbooks.path(condition));
         }
     }
 
@@ -233,7 +242,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                 + clusters.size() + (clusters.size() == 1 ? " master" : " masters")
                 + (ready > 0 ? "; " + ready + " ready for automatic failover" : "")
                 + (unmonitored > 0 ? "; " + unmonitored + " not monitored" : "");
-        return new Statement(Severity.OK, text, "", "");
+        return new Statement(Severity.OK, text, "", "", "");
     }
 
     private static void add(Cluster cluster, List<Problem> problems) {
@@ -241,12 +250,14 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         List<Problem> own = cluster.status().stream()
                 .flatMap(status -> status.conditions().stream())
                 .filter(each -> each.severity() != Severity.OK)
-                .map(each -> new Problem(kindOf(each), each.severity(), alias, each.message(), each.command()))
+                .map(each -> new Problem(
+                        kindOf(each), each.kind().text(), each.severity(), alias, each.message(), each.command()))
                 .toList();
         problems.addAll(own);
         if (cluster.isBlank() && own.stream().noneMatch(each -> each.kind == Kind.NO_MASTER)) {
             problems.add(new Problem(
                     Kind.NO_MASTER,
+                    Condition.DEAD_MASTER.text(),
                     Severity.CRITICAL,
                     alias,
                     "its keys are empty until a master is published",
@@ -257,6 +268,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
             // a blocker is a condition, but this node may have no assessment
             problems.add(new Problem(
                     Kind.CONDITION,
+                    Condition.FAILOVER_UNAVAILABLE.text(),
                     Severity.WARNING,
                     alias,
                     "this node cannot confirm that its automatic failover is ready",
@@ -288,7 +300,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                     ""));
         } else if (!node.path("reachable").asBoolean()) {
             problems.add(new Problem(
-                    Kind.SILENT,
+                    Kind.NODE_DOWN,
                     Severity.WARNING,
                     id,
                     "check the machine, the service heliograph and the network; its stores keep the last masters, unless they have a standby writer",
@@ -296,7 +308,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         } else if (node.path("standing").asText().equals("member")
                 && !node.path("standingNote").asText().isEmpty()) {
             problems.add(new Problem(
-                    Kind.DIVIDED,
+                    Kind.SEVERAL_GROUPS,
                     Severity.CRITICAL,
                     id,
                     node.path("standingNote").asText(),
@@ -305,7 +317,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
             // its stores report down until it has caught up, so skip them
             String note = node.path("standingNote").asText();
             problems.add(new Problem(
-                    Kind.STARTING,
+                    Kind.NODE_STARTING,
                     Severity.WARNING,
                     id,
                     note.isEmpty() ? "it delivers masters when it has caught up with the leader" : note,
@@ -320,7 +332,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         node.path("warnings").forEach(warning -> problems.add(ofWarning(id, warning)));
         if (problems.stream().anyMatch(each -> each.kind == Kind.RESTORE_CONFLICT && each.name.startsWith(id + "/"))) {
             // the advice for a fenced store would overwrite the newer master
-            problems.removeIf(each -> each.kind == Kind.FENCED && each.name.startsWith(id + "/"));
+            problems.removeIf(each -> each.kind == Kind.STORE_FENCED && each.name.startsWith(id + "/"));
         }
     }
 
@@ -330,7 +342,7 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         Kind kind = Stream.of(Kind.values())
                 .filter(each -> each.text().equals(condition))
                 .findFirst()
-                .orElse(Kind.FAULTY);
+                .orElse(Kind.STORE_ERROR);
         return new Problem(
                 kind,
                 kind == Kind.CERTIFICATE_EXPIRED || kind == Kind.RESTORE_CONFLICT
@@ -347,14 +359,14 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         String error = store.path("lastError").asText();
         if (state.equals("fenced")) {
             problems.add(new Problem(
-                    Kind.FENCED,
+                    Kind.STORE_FENCED,
                     Severity.CRITICAL,
                     name,
                     "it holds newer revisions, because the group was rebuilt, or another group writes there, too",
                     "heliograph adopt --dry-run"));
         } else if (error.equals(StoreStatus.BLANKED)) {
             problems.add(new Problem(
-                    Kind.BLANKED,
+                    Kind.STORE_BLANKED,
                     Severity.CRITICAL,
                     name,
                     "blank-without-quorum has emptied its master keys; they return when its node has a quorum",
@@ -367,17 +379,16 @@ record Headline(Statement worst, String others, List<Statement> problems) {
                     "it was last seen to name " + describeOldMasters(store) + "; " + storeAdvice(error),
                     ""));
         } else if (lag > OUTDATED_SECONDS) {
-            problems.add(new Problem(Kind.OUTDATED, Severity.CRITICAL, name, storeAdvice(error), ""));
+            problems.add(new Problem(Kind.STORE_OUTDATED, Severity.CRITICAL, name, storeAdvice(error), ""));
         } else if (state.equals("down")) {
-            problems.add(new Problem(Kind.DOWN, Severity.WARNING, name, storeAdvice(error), ""));
+            problems.add(new Problem(Kind.STORE_DOWN, Severity.WARNING, name, storeAdvice(error), ""));
         } else if (!state.equals("up") || lag > BEHIND_SECONDS) {
-            problems.add(new Problem(Kind.BEHIND, Severity.WARNING, name, storeAdvice(error), ""));
+            problems.add(new Problem(Kind.STORE_LAGGING, Severity.WARNING, name, storeAdvice(error), ""));
         } else if (!error.isEmpty()) {
-            problems.add(new Problem(Kind.FAULTY, Severity.WARNING, name, error, ""));
+            problems.add(new Problem(Kind.STORE_ERROR, Severity.WARNING, name, error, ""));
         }
         if (store.path("drifted").asInt() > 0) {
-            problems.add(
-                    new Problem(Kind.DRIFTED, Severity.WARNING, name, "find the client that writes these keys", ""));
+            problems.add(new Problem(Kind.DRIFT, Severity.WARNING, name, "find the client that writes these keys", ""));
         }
     }
 

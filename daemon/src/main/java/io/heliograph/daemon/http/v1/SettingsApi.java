@@ -324,7 +324,7 @@ public record SettingsApi(
                 .distinct()
                 .map(
                         account -> "the account " + account
-                                + " can log in from any host: restrict it to the addresses of the nodes (docs/how-to/access.md)")
+                                + " can log in from any host: restrict it to the addresses of the nodes (docs/how-to/database-logins.md)")
                 .toList();
     }
 

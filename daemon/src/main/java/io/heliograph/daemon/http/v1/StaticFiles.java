@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The web page and the OpenAPI document. They hold no secrets and need no token: the page gets its data from
+ * The web page, the documentation and the OpenAPI document. They hold no secrets and need no token: the page gets its data from
  * {@code /v1}, with the user's token. The page's files refer to each other by relative URLs, so that it works behind a
  * path prefix.
  */
@@ -25,7 +25,7 @@ public final class StaticFiles {
     private static final String SCRIPT = "text/javascript; charset=UTF-8";
 
     /** Only this node's own scripts, styles and images, and no frames. */
-    private static final Map<String, String> PAGE_HEADERS = Map.of(
+    static final Map<String, String> PAGE_HEADERS = Map.of(
             "Content-Security-Policy",
                     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self';"
                             + " base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
@@ -42,6 +42,7 @@ public final class StaticFiles {
         }
         add(router, "/ui/lit-html.js", LIT_HTML, SCRIPT, PAGE_HEADERS);
         add(router, "/ui/icon.svg", WEB + "icon.svg", "image/svg+xml", PAGE_HEADERS);
+        new DocumentationPages().addTo(router);
     }
 
     private static void add(
@@ -50,7 +51,7 @@ public final class StaticFiles {
         router.add("GET", path, RouteAccess.OPEN, request -> response);
     }
 
-    private static String read(String resource) {
+    static String read(String resource) {
         try (InputStream in = StaticFiles.class.getResourceAsStream(resource)) {
             if (in == null) {
                 throw new IllegalStateException("missing resource " + resource);

@@ -1002,7 +1002,8 @@ components:
         text: { type: string, description: One sentence. }
         advice: { type: string, description: "The reason, and what to do; ends with the command if there is one." }
         command: { $ref: "#/components/schemas/Command" }
-      required: [severity, text, advice, command]
+        runbook: { type: string, description: "The path of the runbook on any node, such as /docs/runbooks/dead-master.md; empty if all is well." }
+      required: [severity, text, advice, command, runbook]
       additionalProperties: false
     Blank: { type: boolean, description: "Whether the keys are empty, because the master is dead." }
     Proposal: { description: "The new master that the nodes agree on, until it is published.", type: [string, "null"] }

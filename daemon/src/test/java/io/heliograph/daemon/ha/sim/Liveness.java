@@ -56,7 +56,7 @@ import java.util.stream.Stream;
  */
 final class Liveness {
 
-    /** {@code docs/how-to/failover.md} promises about 7 s for a master that hangs. */
+    /** A master that hangs is replaced after about 7 s if the net timeout of its replicas decides. */
     static final long FAILOVER_MILLIS = 12_000;
 
     private static final long ELECTION_MILLIS = 5_000;

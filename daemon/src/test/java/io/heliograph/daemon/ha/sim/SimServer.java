@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A model of one MySQL or MariaDB server with GTID replication, configured as {@code docs/how-to/failover.md} asks: it starts read-only,
+ * A model of one MySQL or MariaDB server with GTID replication, configured as {@code docs/how-to/automatic-failover.md} asks: it starts read-only,
  * with semi-sync off on both sides, and with replication running. The methods are what an application, an operator or a fault can do to it;
  * {@link SimExecution} composes Heliograph's operations from them.
  *

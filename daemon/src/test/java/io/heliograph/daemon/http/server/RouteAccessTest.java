@@ -38,6 +38,7 @@ public class RouteAccessTest {
     /** Routes without authentication. */
     private static final Set<String> OPEN = Set.of(
             "GET /",
+            "GET /docs/{page*}",
             "GET /ui/actions.js",
             "GET /ui/api.js",
             "GET /ui/cluster.js",

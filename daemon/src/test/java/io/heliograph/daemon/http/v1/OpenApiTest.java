@@ -56,7 +56,7 @@ class OpenApiTest {
         try (TestNode node = TestNode.alone()) {
             assertThat(node.client.get("/v1/openapi.yaml").body()).startsWith("openapi: ");
             for (Router.RouteInfo route : node.routes()) {
-                if (!route.pattern().startsWith("/api/") && !route.pattern().matches("/(ui/.*)?")) {
+                if (!route.pattern().startsWith("/api/") && !route.pattern().matches("/((ui|docs)/.*)?")) {
                     Role role = route.access().role();
                     routes.put(
                             route.method() + " " + route.pattern().replace("*}", "}"),

@@ -151,7 +151,7 @@ public final class JoinProcedure {
                             .map(other -> other.getKey() + " to "
                                     + other.getValue().group().subject())
                             .collect(Collectors.joining(", "))
-                    + "; keep one of them: see docs/how-to/recovery.md");
+                    + "; keep one of them: see docs/runbooks/several-groups.md");
         } else {
             learnAddresses(others);
             requestAdmission(others);

@@ -256,7 +256,7 @@ public final class GroupChecks {
                 : String.join(", ", others) + (others.size() == 1 ? " belongs" : " belong")
                         + " to another group named "
                         + settings.groupName()
-                        + ", and each has writes that the other one lacks; keep one: see docs/how-to/recovery.md";
+                        + ", and each has writes that the other one lacks; keep one: see docs/runbooks/several-groups.md";
     }
 
     private void compareState(Map<String, String> own) {

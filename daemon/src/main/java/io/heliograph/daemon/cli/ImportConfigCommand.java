@@ -104,7 +104,7 @@ final class ImportConfigCommand extends CliCommand {
                 console().printNote("tokens.yaml was not written; use --to");
             }
         } else {
-            String check = api == null ? "check-config" : "apply --dry-run";
+            String check = api == null ? "check-config" : "doctor";
             printLine("wrote " + target + "; check it with heliograph " + check + " -f " + target);
             result.notes().forEach(this::printLine);
         }

@@ -26,6 +26,9 @@ import java.util.regex.PatternSyntaxException;
  */
 final class OrchestratorClusters {
 
+    /** The subject of a note that is about no single cluster. */
+    private static final String ALL = "all clusters";
+
     private final ApiClient api;
     private final JsonNode configuration;
     private final List<Pattern> neverPromoted;
@@ -78,7 +81,54 @@ final class OrchestratorClusters {
                 note(alias, "skipped: " + e.getMessage());
             }
         }
+        noteGlobalState();
         return new OrchestratorImport.Result(ClustersFile.yaml(ClustersFile.document(clusters)), notes, Map.of(), null);
+    }
+
+    private void noteGlobalState() {
+        String recoveries;
+        try {
+            recoveries = api.get("/api/check-global-recoveries").path("Details").asText();
+        } catch (CliException e) {
+            recoveries = "";
+        }
+        if (!recoveries.equals("enabled")) {
+            note(
+                    ALL,
+                    (recoveries.equals("disabled") ? "recoveries are disabled" : "recoveries may be disabled")
+                            + " in orchestrator, which is not carried over; its counterpart is heliograph pause --for TIME");
+        }
+        note(
+                ALL,
+                "not carried over: tags, maintenance locks, running anti-flapping blocks, and the history of recoveries");
+        note(ALL, "the nodes need their database accounts before apply; run heliograph doctor -f on this file");
+    }
+
+    /** Names what orchestrator knows of a server, and the file cannot hold; and what would block a switchover. */
+    private static void noteState(JsonNode instance, Consumer<String> note) {
+        HostPort server = address(instance);
+        if (instance.path("IsDowntimed").asBoolean()) {
+            note.accept("the downtime of " + server + " until "
+                    + instance.path("DowntimeEndTimestamp").asText()
+                    + ClusterText.suffix(", because of ", instance.path("DowntimeReason"))
+                    + ", is not carried over; after apply, run heliograph maintenance " + server + " --for TIME");
+        }
+        if (!instance.path("IsLastCheckValid").asBoolean(true)) {
+            note.accept(
+                    "orchestrator cannot reach " + server + "; apply adds a cluster only if all its servers respond");
+        }
+        if (instance.path("PromotionRule").asText().equals("must")) {
+            note.accept("the rule must of " + server + " has become prefer, so another server can be promoted");
+        }
+        if (instance.path("IsCoMaster").asBoolean()) {
+            note.accept(server + " is a co-master; switchover and failover do not support circular replication");
+        }
+        boolean isReplica = !instance.at("/MasterKey/Hostname").asText().matches("|_");
+        if (isReplica
+                && !instance.path("UsingOracleGTID").asBoolean(true)
+                && !instance.path("UsingMariaDBGTID").asBoolean(true)) {
+            note.accept(server + " replicates without GTIDs, which switchover and failover need");
+        }
     }
 
     private JsonNode list(String path) {
@@ -104,6 +154,7 @@ final class OrchestratorClusters {
     }
 
     private ObjectNode declaration(JsonNode instances, Consumer<String> note) {
+        instances.forEach(instance -> noteState(instance, note));
         if (instances.size() < 2) {
             note.accept("has no replica, so it is unmonitored, and waits for heliograph publish");
             return ApiClient.object();
@@ -133,10 +184,6 @@ final class OrchestratorClusters {
                 case "prefer_not" -> note.accept(
                         "the rule prefer_not of " + server + " has no counterpart; prefer the other servers");
                 default -> {}
-            }
-            if (!instance.path("IsLastCheckValid").asBoolean(true)) {
-                note.accept("orchestrator cannot reach " + server
-                        + "; apply adds a cluster only if all its servers respond");
             }
         }
         JsonNode cooldown = setting("RecoveryPeriodBlockSeconds");

@@ -56,6 +56,9 @@ public final class OrchestratorImport {
             "RemoveForgottenClustersFromKV", "use 'heliograph cluster remove --delete-keys'",
             "SSLSkipVerify", "certificates and host names are always verified");
 
+    /** The counterpart of a setting that cannot be turned off, so that {@code false} needs a note, too. */
+    private static final String ALWAYS_ON = "always on";
+
     private static final Pattern SETTING = Pattern.compile("`([A-Z][A-Za-z]+)`");
     /** Heliograph's counterparts of orchestrator's other settings. {@code docs/how-to/migrate-from-orchestrator.md} has the same table. */
     private static final Map<String, String> COUNTERPARTS = counterparts();
@@ -81,8 +84,8 @@ public final class OrchestratorImport {
     private final String group;
     private final ConfigurationSource source;
     private final ObjectNode old;
-    /** Settings that Heliograph does not need. */
-    private int others;
+    /** Settings that have no counterpart and no note of their own. */
+    private final List<String> dropped = new ArrayList<>();
 
     private final Set<String> used = new LinkedHashSet<>();
     private final List<String> notes = new ArrayList<>();
@@ -163,6 +166,7 @@ public final class OrchestratorImport {
         }
         noteHook();
         noteOtherKeys();
+        noteNeeds(!stores.isEmpty());
         source.throwProblems();
         DumperOptions options = new DumperOptions();
         options.setDefaultFlowStyle(DumperOptions.FlowStyle.BLOCK);
@@ -261,7 +265,6 @@ public final class OrchestratorImport {
         }
         file.put("node", map("id", "dc" + (own + 1), "data-dir", "/var/lib/heliograph"));
         file.put("raft", map("listen", bind, "members", members));
-        used.add("RaftDataDir");
         note("DefaultRaftPort", "and the HTTP port are taken if orchestrator runs on the same machine: set others");
         if (nodes.size() > 1) {
             note(
@@ -418,7 +421,7 @@ public final class OrchestratorImport {
                         case "key" -> "ConsulTLSPrivateKeyFile";
                         default -> "ConsulTLSCertFile";
                     },
-                    "cannot be read here, so the store consul has no block tls; see docs/how-to/stores.md");
+                    "cannot be read here, so the store consul has no block tls; see docs/how-to/stores/consul.md");
         } else if (!tls.isEmpty()) {
             store.put("tls", tls);
         }
@@ -474,16 +477,34 @@ public final class OrchestratorImport {
                 boolean isSet = value.isContainerNode()
                         ? !value.isEmpty()
                         : !value.asText().matches("|false|0|null");
-                if (counterpart != null && isSet) {
-                    note(key, counterpart);
+                if (counterpart == null) {
+                    dropped.add(key);
+                } else if (isSet || counterpart.equals(ALWAYS_ON)) {
+                    note(key, "is not converted; in Heliograph: " + counterpart);
                 }
-                others += counterpart == null ? 1 : 0;
             } else if (NOTES.containsKey(key) && !old.path(key).equals(BooleanNode.FALSE)) {
                 note(key, NOTES.getOrDefault(key, ""));
             }
         });
-        if (others > 0) {
-            note(others + " other settings", "need no counterpart");
+        if (!dropped.isEmpty()) {
+            note("dropped without a counterpart", String.join(", ", dropped));
         }
+    }
+
+    /** What a node needs besides the converted settings. */
+    private void noteNeeds(boolean hasStores) {
+        if (!hasStores) {
+            note(
+                    "stores",
+                    "is missing, so masters are published only in each node's SQLite store; see docs/how-to/stores.md");
+        }
+        note(
+                "topology",
+                "is missing, so the nodes can publish masters, but neither monitor nor fail over a cluster; add the logins of"
+                        + " docs/how-to/monitoring.md");
+        note(
+                "node.data-dir",
+                "starts empty, because orchestrator's data is not converted; run 'heliograph bootstrap' on one node, and import the"
+                        + " clusters with 'heliograph import-config --api'");
     }
 }

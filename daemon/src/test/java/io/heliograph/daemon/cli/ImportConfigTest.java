@@ -105,8 +105,9 @@ class ImportConfigTest {
     void when_settings_are_not_converted_then_each_key_is_listed_and_no_secret_is_printed() throws Exception {
         Run run = run(EVERYTHING, "--to", written().toString());
         assertThat(run.out())
-                .contains("1 other settings: need no counterpart")
-                .contains("MySQLTopologyUser: topology.mysql")
+                .contains("dropped without a counterpart: ", "RaftDataDir")
+                .contains("topology: is missing", "raft.tls: is missing", "heliograph bootstrap")
+                .contains("MySQLTopologyUser: is not converted; in Heliograph: topology.mysql")
                 .contains("ConsulKVStoreProvider: is not needed")
                 .contains("ConsulMaxKVsPerTransaction: is not needed")
                 .contains("RaftNodes: the nodes are named dc1, dc2")
@@ -133,6 +134,19 @@ class ImportConfigTest {
     })
     void when_orchestrator_has_a_hook_then_a_note_names_its_counterpart(String key, String hook) throws Exception {
         assertThat(run("{\"" + key + "\": [\"move-address\"]}").out()).containsPattern(key + ": .*hooks." + hook);
+    }
+
+    @Test
+    void when_a_process_runs_before_a_failover_then_it_is_not_taken_for_a_fence() throws Exception {
+        assertThat(run("{\"PreFailoverProcesses\":[\"echo\"]}").out())
+                .contains("hooks.pre-failover")
+                .doesNotContain("fence");
+    }
+
+    @Test
+    void when_a_setting_that_is_always_on_was_off_then_a_note_says_so() throws Exception {
+        assertThat(run("{\"ApplyMySQLPromotionAfterMasterFailover\":false}").out())
+                .contains("ApplyMySQLPromotionAfterMasterFailover: is not converted; in Heliograph: always on");
     }
 
     @Test

@@ -82,7 +82,7 @@ class OrchestratorClustersTest {
 
             assertThat(run.out())
                     .contains(
-                            "apply --dry-run -f " + file,
+                            "doctor -f " + file,
                             "orders: orchestrator cannot reach db3:3306",
                             "orders: the data centre of backup4:3306 should be",
                             "orders: the rule prefer_not of db5:3306",
@@ -112,6 +112,26 @@ class OrchestratorClustersTest {
                   solo: {}
                 """);
         assertThat(ClustersFile.read(file, false).clusters).containsOnlyKeys("orders", "solo");
+    }
+
+    @Test
+    void when_orchestrator_has_state_that_the_file_cannot_hold_then_each_has_a_note() throws IOException {
+        try (FakeServer server = orchestrator()
+                .respondAt("/api/check-global-recoveries", "{\"Code\":\"OK\",\"Details\":\"disabled\"}")
+                .respondAt(
+                        "/api/cluster/alias/solo",
+                        """
+                        [{"Key":{"Hostname":"db7","Port":1},"MasterKey":{"Hostname":"db8"},"PromotionRule":"must","IsCoMaster":true,
+                          "UsingOracleGTID":false,"UsingMariaDBGTID":false,
+                          "IsDowntimed":true,"DowntimeEndTimestamp":"2030-01-01 00:00:00","DowntimeReason":"disk"}]""")) {
+            assertThat(Run.of("import-config", "--api", server.url()).out())
+                    .contains(
+                            "solo: the downtime of db7:1 until 2030-01-01 00:00:00, because of disk, is not carried over",
+                            "solo: the rule must of db7:1",
+                            "solo: db7:1 is a co-master",
+                            "solo: db7:1 replicates without GTIDs",
+                            "all clusters: recoveries are disabled");
+        }
     }
 
     @Test

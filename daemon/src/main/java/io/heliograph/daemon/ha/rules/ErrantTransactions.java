@@ -102,6 +102,9 @@ public final class ErrantTransactions {
 
     /** As {@link ProbeResult#errant}, including the MariaDB transactions that later ones of the master have superseded in the position. */
     static GtidSet suspected(HostPort server, RegisteredCluster cluster, ClusterView view) {
+        if (cluster.monitoring().orElseThrow().kind() != Monitoring.Kind.MYSQL) {
+            return GtidSet.NONE; // a PostgreSQL standby writes no WAL of its own, but has the id of its primary
+        }
         GtidSet unique = GtidSet.NONE;
         for (HostPort origin : withOrigins(server, cluster, view)) {
             GtidSet own = view.actual(origin).server().everOriginated();

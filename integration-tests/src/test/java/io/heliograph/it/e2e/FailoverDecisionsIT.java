@@ -214,7 +214,11 @@ class FailoverDecisionsIT extends ReparentFixture {
         delayThirdServer();
         enableAutoFailover(Map.of("maxDataLoss", "30s", "noPromote", List.of(address(3))));
 
+        // the leader promotes no replica that it has seen stopped, until the operator starts that again
+        runInShell("heliograph pause orders --for 1h");
         killMasterWithThirdServerAhead();
+        databases.run(2, "start slave io_thread");
+        runInShell("heliograph resume orders");
 
         awaitMaster(2);
         assertThat(dataLoss()).startsWith(address(2) + " lacks at least 1 transaction");

@@ -78,7 +78,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         ENABLE_SEMI_SYNC(12),
         /** Its {@link #REJOIN} waits, because it has not applied transactions that the master has purged from its binary log. */
         NEEDS_PURGED(13),
-        /** It was unreachable when its master began to reuse the GTIDs of lost transactions. Only the operator can compare its data. */
+        /** It was unreachable, or {@link #AHEAD_OF_MASTER}, when its master began to reuse the GTIDs of lost transactions. Only the operator can compare its data. */
         MAY_HAVE_DIVERGED(14),
         /** A {@link Rebuild} may have erased its data, and has not finished. Only another one, or the operator's word, clears this. */
         INCOMPLETE(15),
@@ -89,7 +89,9 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         /** The process that such a failover replaced has been seen again, still waiting for ACKs. */
         SEEN_AWAITING_ACKS(18),
         /** A failover repoints it to a donor, or has done so. Unlike an intermediate master, that source is not kept. */
-        BELOW_DONOR(19);
+        BELOW_DONOR(19),
+        /** It has transactions that its master lost in a restart. That is harmless until the master accepts writes again, and reuses their GTIDs. */
+        AHEAD_OF_MASTER(20);
 
         private final int wireId;
 
@@ -429,6 +431,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                             Flag.ENABLE_SEMI_SYNC,
                             Flag.NEEDS_PURGED,
                             Flag.NO_ACKNOWLEDGED_LOSS)
+                    .set(server, has(server, Flag.AHEAD_OF_MASTER) && master.equals(old), Flag.AHEAD_OF_MASTER)
                     .set(server, has(server, Flag.MEMBER) || sources.contains(master), Flag.MEMBER)
                     .withFormerSources(
                             server,

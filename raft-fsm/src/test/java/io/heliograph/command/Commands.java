@@ -90,7 +90,7 @@ final class Commands {
                             new RoleState.Server(
                                     "1700000000",
                                     // those that existed when the golden bytes were made
-                                    EnumSet.complementOf(EnumSet.of(RoleState.Flag.BELOW_DONOR)),
+                                    EnumSet.range(RoleState.Flag.MEMBER, RoleState.Flag.SEEN_AWAITING_ACKS),
                                     List.of(IPV6.address()),
                                     "0-1:1-9",
                                     "0-2:5-7",

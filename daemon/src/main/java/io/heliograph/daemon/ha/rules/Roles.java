@@ -160,7 +160,7 @@ public final class Roles {
     // ---- what the log must know
 
     private RoleState nextState() {
-        RoleState next = state;
+        RoleState next = withReplicasAheadOfMaster();
         for (HostPort server : replicas()) {
             next = withAmbiguousGtids(
                     AutoRebuild.observe(cluster, next, server, at(server).server()), server);
@@ -188,6 +188,31 @@ public final class Roles {
             next = withThreadsToRestart(next, server);
         }
         return semiSync.withProtection(next);
+    }
+
+    /**
+     * An operator can make a master writable that has lost transactions. It then reuses their GTIDs, and no later probe can tell which replicas have the
+     * lost ones. So they are recorded while the restarted master is still read-only.
+     */
+    private RoleState withReplicasAheadOfMaster() {
+        RoleState next = state;
+        ServerStatus status = at(master).server();
+        String lastWritable = state.of(master).runId();
+        if (hasWritableMaster()) {
+            for (HostPort server : state.all(Flag.AHEAD_OF_MASTER)) {
+                next = next.without(server, Flag.AHEAD_OF_MASTER).with(server, Flag.MAY_HAVE_DIVERGED);
+            }
+        } else if (view.isReachable(master)
+                && !cluster.isChangingMaster()
+                && !status.isWritable()
+                && !lastWritable.isEmpty()
+                && !lastWritable.equals(status.runId())) {
+            for (HostPort server : replicas()) {
+                GtidSet received = at(server).server().retrieved().of(status.id());
+                next = next.set(server, !status.hasLogged(received), Flag.AHEAD_OF_MASTER);
+            }
+        }
+        return next;
     }
 
     /**

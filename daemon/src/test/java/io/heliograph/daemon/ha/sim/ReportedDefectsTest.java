@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
@@ -276,5 +277,32 @@ class ReportedDefectsTest extends Scenario {
 
         expectNoPromotion(30_000);
         assertThat(blocker().message()).containsPattern("the last (18|19|20) s");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_operator_makes_a_master_writable_that_has_lost_transactions_then_only_their_holder_is_errant(
+            String version) {
+        start(Setup.asynchronous(version, 3));
+        sim.operator.pause(null, 600_000);
+        last.stopReplication();
+        SimServer.Backup beforeLoss = db1.backUp();
+        sim.run(500);
+        db1.restore(beforeLoss);
+        sim.run(10_000);
+        assertThat(sim.status().has(Condition.ERRANT_TRANSACTIONS))
+                .as("the replica with all transactions is still a candidate")
+                .isFalse();
+
+        sim.operator.run("mysql -h db1 -P 3306 -e 'set global read_only = 0'");
+        sim.run(2_000);
+        db2.startReplication();
+        last.startReplication();
+        sim.run(15_000);
+
+        assertThat(sim.status().conditions())
+                .filteredOn(each -> each.kind() == Condition.ERRANT_TRANSACTIONS)
+                .extracting(ActiveCondition::server)
+                .containsExactly(db2.address());
     }
 }

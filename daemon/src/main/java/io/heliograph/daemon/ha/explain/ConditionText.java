@@ -128,7 +128,9 @@ public final class ConditionText {
 
     public static String failoverRefused(String condition, boolean canBeForced, String blocker) {
         return condition
-                + (canBeForced ? ". A manual failover must be forced, which can lose writes: " : ". A manual failover is blocked: ")
+                + (canBeForced
+                        ? ". A manual failover must be forced, which can lose writes: "
+                        : ". A manual failover is blocked: ")
                 + blocker;
     }
 

@@ -479,17 +479,22 @@ final class Failover {
     private List<HostPort> withoutDrawbacks(List<HostPort> eligible) {
         List<HostPort> best = eligible;
         for (Candidates.Drawback drawback : Candidates.Drawback.values()) {
-            best = passOverIfPossible(best, server -> replicas.has(server, drawback));
+            best = passOverIfPossible(
+                    best,
+                    server -> replicas.has(server, drawback),
+                    server -> canBePromotedSoon(server) || isReceivingFromDonor(server));
         }
         // as the readiness does, prefer replicas within the maximum data loss
-        return passOverIfPossible(passOverIfPossible(best, server -> !isWithinLossLimit(server)), ranking::isTooNew);
+        best = passOverIfPossible(best, server -> !isWithinLossLimit(server), this::canBePromotedSoon);
+        return passOverIfPossible(best, ranking::isTooNew, this::canBePromotedSoon);
     }
 
-    private List<HostPort> passOverIfPossible(List<HostPort> servers, Predicate<HostPort> isUndesirable) {
+    private List<HostPort> passOverIfPossible(
+            List<HostPort> servers, Predicate<HostPort> isUndesirable, Predicate<HostPort> isWorthWaitingFor) {
         List<HostPort> better = servers.stream().filter(isUndesirable.negate()).toList();
         boolean isPossible = better.stream()
                 .anyMatch(server -> round.at(server).source() != null
-                        && (canBePromotedSoon(server) || !round.hasTakenLongerThan(RESCUE_TIMEOUT)));
+                        && (isWorthWaitingFor.test(server) || !round.hasTakenLongerThan(RESCUE_TIMEOUT)));
         return isPossible ? better : servers;
     }
 
@@ -506,6 +511,14 @@ final class Failover {
                         .filter(other -> !isErrantNonMember(other) && !Replicas.isOutOfServiceNonMember(cluster, other))
                         .allMatch(other -> Replicas.contains(round.at(server), round.at(other)));
         return isDrainedOrProgressing && isReceived;
+    }
+
+    /** In a lossless failover, a slow link is no reason to promote a server that the readiness has not listed. */
+    private boolean isReceivingFromDonor(HostPort server) {
+        return !mayLoseData()
+                && cluster.roles().has(server, RoleState.Flag.BELOW_DONOR)
+                && round.at(server).isConnected()
+                && !round.hasTakenLongerThan(Attempt.TIMEOUT);
     }
 
     // ---- helpers

@@ -211,6 +211,19 @@ class CandidateScenarioTest extends Scenario {
     }
 
     @Test
+    void when_the_only_listed_candidate_receives_slowly_from_a_suspect_replica_then_the_failover_waits_for_it() {
+        start(Setup.semiSync(MARIADB, 3));
+        assertThat(db2.writeAsAdmin(transaction -> {})).isTrue();
+        last.setReceiveLag(5_000);
+        sim.run(15_000);
+        assertThat(ready().candidates()).containsExactly(last.address());
+
+        db1.kill();
+
+        expectMaster(last);
+    }
+
+    @Test
     void when_the_only_replica_within_the_loss_limit_has_a_newer_version_then_it_is_promoted() {
         start(Setup.asynchronous(MYSQL, 3).version(2, SimServer.NEWER_MYSQL));
         last.setReceiveLag(8_000);

@@ -78,7 +78,9 @@ final class ReplicationTree {
             notes.add("errant " + server.path("errantTransactions").asText());
         }
         if (!isDisputed(server)) {
+            // the note of a connected replica is its lag, which has a column
             probes(server)
+                    .filter(probe -> !probe.path("receiving").asBoolean())
                     .map(probe -> probe.path("note").asText(""))
                     .filter(note -> !note.isEmpty())
                     .findFirst()

@@ -86,7 +86,7 @@ class MigrationIT {
         assertThat(follow("heliograph doctor -f clusters.yaml --sql")).isEqualTo(named);
 
         follow("{ cat clusters.yaml; echo \"  users: { servers: ['127.0.0.1:1', '127.0.0.1:2'] }\"; } >two.yaml");
-        CliResult both = shell("heliograph doctor -f two.yaml --sql | tee two.sql | mysql -h 127.0.0.1 -P "
+        CliResult both = shell("heliograph doctor -f two.yaml --sql >two.sql || true; <two.sql mysql -h 127.0.0.1 -P "
                 + address(1).split(":")[1]);
         assertThat(both.stderr()).contains("this script is for several clusters");
         assertThat(home.resolve("two.sql")).content().contains("-- grant slave monitor", "(admin.password)");
@@ -152,6 +152,7 @@ class MigrationIT {
                 List.of("bash", "-c", script),
                 Map.of(
                         "HOME", home.toString(),
+                        "XDG_CONFIG_HOME", home.resolve(".config").toString(),
                         "PATH", Distribution.script().getParent() + ":" + System.getenv("PATH"),
                         "HELIOGRAPH_ENDPOINTS", group.awaitLeader().httpUri().toString()));
     }

@@ -271,7 +271,7 @@ final class Rebuilding {
         if (errant.isEmpty() || rebuild().plan().discardsErrant()) {
             return List.of();
         } else if (source.waitingCommits() > 0 && !errant.of(source.id()).isEmpty()) {
-            return await(server, RebuildText.AHEAD_OF_MASTER);
+            return await(server, RebuildText.HAS_WAITING_COMMITS);
         } else if (Replicas.isApplierRunning(recipient) && !status.executed().contains(errant)) {
             return await(server, ServerClauses.APPLYING_RELAY_LOG);
         }

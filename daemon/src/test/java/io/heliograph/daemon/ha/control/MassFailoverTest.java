@@ -3,9 +3,11 @@ package io.heliograph.daemon.ha.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
+import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -42,6 +44,9 @@ class MassFailoverTest {
     /** The highest number of clusters that had no writable master in the middle of their failover. */
     private long mostRunning;
 
+    /** Whether probes of dead servers stay in flight, as they do on a node that has run out of threads. */
+    private boolean areProbesStuck;
+
     @BeforeEach
     void protectAll() {
         node.environment = this::answerAtOnce;
@@ -75,11 +80,13 @@ class MassFailoverTest {
 
     private @Nullable Object answerAtOnce(Call<?> call) {
         if (call instanceof Call.Probe probe) {
-            return status(probe.server());
+            return areProbesStuck && !server(probe.server()).isRunning() ? null : status(probe.server());
         } else if (call instanceof Call.Execute<?> execute) {
             return serversAt.get(execute.server()).execute(server(execute.server()), execute.operation());
         } else if (call instanceof Call.ReadDisabledEvents) {
             return Outcome.ok(Set.of());
+        } else if (call instanceof Call.FencePeers) {
+            return "";
         }
         boolean takesATick =
                 call instanceof Call.Barrier || call instanceof Call.ReadLocked || call instanceof Call.AskPeers;
@@ -94,6 +101,10 @@ class MassFailoverTest {
             if (call instanceof Call.AskPeers ask) {
                 Report own = node.ask(new Query.OwnReport(ask.aliases()));
                 node.complete(start, Collections.nCopies(3, own));
+            } else if (call instanceof Call.Probe probe) {
+                if (!areProbesStuck) {
+                    node.complete(start, status(probe.server()));
+                }
             } else {
                 node.complete(start, call instanceof Call.ReadLocked read ? status(read.server()) : true);
             }
@@ -129,6 +140,12 @@ class MassFailoverTest {
 
     private long replaced() {
         return masters.keySet().stream().filter(this::isReplaced).count();
+    }
+
+    private long begun() {
+        return node.state().clusters().all().stream()
+                .filter(cluster -> cluster.reparentOrNull() != null)
+                .count();
     }
 
     private void killAllMasters() {
@@ -218,6 +235,55 @@ class MassFailoverTest {
         runFor(Duration.ofSeconds(20));
 
         assertThat(waiting).hasSizeGreaterThan(100).noneMatch(this::isReplaced);
+    }
+
+    @Test
+    void when_the_probes_of_the_masters_are_old_then_waiting_failovers_begin_only_after_new_ones() {
+        killAllMasters();
+        runUntil(() -> replaced() > 10, Duration.ofSeconds(15));
+
+        areProbesStuck = true;
+        runFor(Duration.ofMillis(3_200));
+        long begun = begun();
+        runFor(Duration.ofSeconds(5));
+        assertThat(begun()).isEqualTo(begun).isLessThan(CLUSTERS);
+
+        areProbesStuck = false;
+        runUntil(() -> replaced() == CLUSTERS, Duration.ofSeconds(30));
+    }
+
+    @Test
+    void when_all_failovers_may_lose_data_then_no_more_begin_than_the_limit_of_the_group() {
+        masters.keySet().forEach(alias -> node.setPolicy(alias, FailoverPolicy.asynchronous(5_000, List.of())));
+        runFor(Duration.ofSeconds(20));
+
+        killAllMasters();
+        runFor(Duration.ofSeconds(40));
+
+        assertThat(replaced()).isEqualTo(begun()).isEqualTo(FailoverLimit.DEFAULT.count());
+    }
+
+    @Test
+    void when_the_old_masters_have_returned_diverged_then_the_next_mass_failure_promotes_the_last_replicas() {
+        List<SimServer> diverged = List.copyOf(masters.values());
+        diverged.forEach(SimServer::write);
+        killAllMasters();
+        runUntil(() -> replaced() == CLUSTERS, Duration.ofSeconds(30));
+        diverged.forEach(old -> old.restart(true));
+        runUntil(
+                () -> areAllProtected()
+                        && node.state().clusters().all().stream()
+                                .allMatch(cluster ->
+                                        cluster.roles().all(Flag.ERRANT).size() == 1),
+                Duration.ofSeconds(60));
+        masters.replaceAll((alias, old) -> server(node.cluster(alias).master().address()));
+        node.jump(Duration.ofHours(1)); // the cooldown
+        runFor(Duration.ofSeconds(20));
+
+        killAllMasters();
+
+        runUntil(() -> replaced() == CLUSTERS, Duration.ofSeconds(30));
+        assertThat(diverged).noneMatch(SimServer::isWritable);
     }
 
     @Test

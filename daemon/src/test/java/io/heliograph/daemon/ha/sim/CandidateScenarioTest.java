@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Condition;
 import org.junit.jupiter.api.Test;
@@ -210,15 +211,33 @@ class CandidateScenarioTest extends Scenario {
         assertThat(ready().candidates()).containsExactly(db2.address());
     }
 
-    @Test
-    void when_the_only_listed_candidate_receives_slowly_from_a_suspect_replica_then_the_failover_waits_for_it() {
-        start(Setup.semiSync(MARIADB, 3));
+    /** db2 has a write that may be errant, and the last server, the only listed candidate, receives everything this late. */
+    private void giveTheOnlyCandidateASlowLink(long lagMillis) {
         assertThat(db2.writeAsAdmin(transaction -> {})).isTrue();
-        last.setReceiveLag(5_000);
+        last.setReceiveLag(lagMillis);
         sim.run(15_000);
         assertThat(ready().candidates()).containsExactly(last.address());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"nothing", "a pause", "a leader change", "a replica that is down"})
+    void when_the_only_listed_candidate_receives_slowly_from_a_suspect_replica_then_the_failover_waits_for_it(
+            String complication) {
+        boolean hasDeadReplica = complication.equals("a replica that is down");
+        start(Setup.semiSync(MARIADB, hasDeadReplica ? 4 : 3));
+        if (hasDeadReplica) {
+            sim.db(3).kill();
+            sim.expect("db3 has left the semi-sync set", 20_000, () -> !has(sim.db(3), RoleState.Flag.MEMBER));
+        }
+        giveTheOnlyCandidateASlowLink(5_000);
 
         db1.kill();
+        sim.expect("the candidate replicates from the donor", 10_000, () -> last.replicatesFrom(db2));
+        if (complication.equals("a pause")) {
+            sim.operator.pause(null, HOUR);
+        } else if (complication.equals("a leader change")) {
+            sim.log.elect(sim.nodes.get((sim.leader().index() + 1) % 3));
+        }
 
         expectMaster(last);
     }

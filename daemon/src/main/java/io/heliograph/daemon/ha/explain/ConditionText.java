@@ -1,7 +1,10 @@
 package io.heliograph.daemon.ha.explain;
 
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.net.HostPort;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The messages of conditions and of health checks, and their parts. {@link Advice} has the next steps. */
@@ -44,6 +47,20 @@ public final class ConditionText {
 
     public static String automaticFailoverTo(HostPort candidate, String start) {
         return "an automatic failover to " + candidate + start;
+    }
+
+    /** For example, "a replica is unreachable (db2:3306, db3:3306), so " and the consequence; only the consequence if there are no causes. */
+    public static String causedBy(List<ActiveCondition> causes, String consequence) {
+        List<String> clauses = causes.stream()
+                .collect(Collectors.groupingBy(
+                        ActiveCondition::kind,
+                        LinkedHashMap::new,
+                        Collectors.mapping(cause -> String.valueOf(cause.server()), Collectors.joining(", "))))
+                .entrySet()
+                .stream()
+                .map(servers -> servers.getKey().description() + " (" + servers.getValue() + ")")
+                .toList();
+        return clauses.isEmpty() ? consequence : String.join(", and ", clauses) + ", so " + consequence;
     }
 
     public static String committingAlone(HostPort master, String advice) {

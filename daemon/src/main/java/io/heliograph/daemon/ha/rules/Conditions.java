@@ -98,7 +98,7 @@ public record Conditions(
                 .or(this::ofMaster)
                 .ifPresent(each -> all.add(each.kind() == Condition.SPLIT_BRAIN ? 0 : all.size(), each));
         if (isCommittingAlone()) {
-            all.add(committingAlone());
+            all.add(Diagnosis.withCausesOfMissingAcks(committingAlone(), all));
         }
         if (hasWorkingMaster()) {
             unavailableFailover().ifPresent(all::add);

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +42,9 @@ public record Diagnosis(
         List<ActiveCondition> ofReplicas) {
 
     public static final Diagnosis NONE = new Diagnosis(Verdict.keep(Condition.NONE), null, null, List.of());
+
+    private static final Set<Condition> CAUSES_OF_MISSING_ACKS =
+            Set.of(Condition.DEAD_REPLICA, Condition.REPLICATION_STOPPED, Condition.ERRANT_TRANSACTIONS);
 
     /** Whether the master is as published, and no server has a fault. */
     public boolean isHealthy() {
@@ -147,8 +151,27 @@ public record Diagnosis(
         boolean isSilent = verdict.condition() == Condition.NONE
                 || (verdict.server() == null
                         && ofReplicas.stream().anyMatch(each -> each.kind() == verdict.condition()));
-        return new Diagnosis(
-                verdict, master, isSilent ? null : explain(cluster, verdict, view, millis), List.copyOf(ofReplicas));
+        ActiveCondition ofMaster = isSilent ? null : explain(cluster, verdict, view, millis);
+        if (ofMaster != null
+                && ofMaster.kind() == Condition.WRITES_BLOCKED
+                && awaitsAck(view.get(master).server())) {
+            ofMaster = withCausesOfMissingAcks(ofMaster, ofReplicas);
+        }
+        return new Diagnosis(verdict, master, ofMaster, List.copyOf(ofReplicas));
+    }
+
+    /** Begins the message with the faults that keep replicas from sending ACKs. They are only warnings, so a summary shows the consequence instead. */
+    static ActiveCondition withCausesOfMissingAcks(ActiveCondition consequence, List<ActiveCondition> ofReplicas) {
+        List<ActiveCondition> causes = ofReplicas.stream()
+                .filter(fault -> CAUSES_OF_MISSING_ACKS.contains(fault.kind()))
+                .toList();
+        return consequence.withMessage(ConditionText.causedBy(causes, consequence.message()));
+    }
+
+    private static boolean awaitsAck(ServerStatus master) {
+        return Optional.ofNullable(master.blockedWrites())
+                .filter(blocked -> blocked.cause() == Cause.SEMI_SYNC_ACK)
+                .isPresent();
     }
 
     private Optional<ActiveCondition> faultOf(HostPort server) {
@@ -309,10 +332,7 @@ public record Diagnosis(
     private static Optional<String> restoreAcks(RegisteredCluster cluster, ClusterView view, long millis) {
         HostPort master = cluster.master().address();
         return cluster.policy().semiSync().servers().stream()
-                .filter(server ->
-                        Objects.requireNonNull(view.get(master).server().blockedWrites())
-                                        .cause()
-                                == Cause.SEMI_SYNC_ACK)
+                .filter(server -> awaitsAck(view.get(master).server()))
                 .filter(server -> view.get(server).receiving()
                         && cluster.isInMaintenance(server, millis)
                         && !cluster.roles().has(server, Flag.MEMBER))
@@ -321,7 +341,7 @@ public record Diagnosis(
     }
 
     private static String unblock(RegisteredCluster cluster, HostPort master, ServerStatus status) {
-        if (Objects.requireNonNull(status.blockedWrites()).cause() != Cause.SEMI_SYNC_ACK) {
+        if (!awaitsAck(status)) {
             return Commands.failover(cluster.alias());
         }
         return cluster.policy().isStrict() && cluster.policy().isLossless()

@@ -77,6 +77,19 @@ class SemiSyncScenarioTest extends Scenario {
                 .startsWith(Condition.DEAD_REPLICA, Condition.DEAD_REPLICA)
                 .contains(Condition.COMMITTING_ALONE);
         assertThat(sim.status().worst().severity()).isEqualTo(Condition.Severity.CRITICAL);
+        assertThat(sim.status().worst().message()).startsWith("a replica is unreachable (db2:3306, db3:3306), so db1");
+    }
+
+    @Test
+    void when_a_strict_master_waits_for_acks_then_its_condition_begins_with_the_faults_of_the_replicas() {
+        start(Setup.semiSync(MARIADB, 3).strict());
+
+        db2.kill();
+        last.kill();
+        sim.run(20_000);
+
+        assertThat(sim.status().worst().kind()).isEqualTo(Condition.WRITES_BLOCKED);
+        assertThat(sim.status().worst().message()).startsWith("a replica is unreachable (db2:3306, db3:3306), so ");
     }
 
     @Test

@@ -74,9 +74,9 @@ public final class ReadinessText {
                 + " do not wait for a semi-sync ACK indefinitely, and no maximum data loss is set. --auto-failover sets semi-sync up; if you accept a loss instead";
     }
 
-    public static String semiSyncReplicaUnreachable(HostPort server, boolean needsDeclaration) {
-        return "the semi-sync replica " + server
-                + " is unreachable, and could hold the only copy of an acknowledged write"
+    public static String semiSyncReplicaUnreachable(HostPort server, boolean isDown, boolean needsDeclaration) {
+        return "the semi-sync replica " + server + (isDown ? " is unreachable" : " cannot be probed")
+                + ", and could hold the only copy of an acknowledged write"
                 + (needsDeclaration ? ", unless you are sure that it is stopped" : "");
     }
 
@@ -155,7 +155,8 @@ public final class ReadinessText {
 
     public static String privilegedUsers(List<String> users, HostPort master) {
         return "read_only would not fence " + master + ", because these connected users can write despite it: "
-                + String.join(", ", users) + "; revoke READ ONLY ADMIN from them, and from their roles";
+                + String.join(", ", users)
+                + "; unless they never write, revoke READ ONLY ADMIN from them, and from their roles";
     }
 
     public static String priceOfSelfFencing(long seconds) {

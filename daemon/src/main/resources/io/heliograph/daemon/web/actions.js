@@ -217,6 +217,7 @@ export function reparent(topology, kind) {
     return html`<p>${mark(overridden.length ? "warning" : "ok")} The dry run passed: <code>${plan.to}</code> would be promoted in place of <code>${plan.from}</code>.</p>
       ${overridden.length ? html`<p>You override:</p>${blockers(overridden.map(({ name, message }) => ({ name, message })))}` : nothing}
       ${plan.lostTransactions > 0 ? html`<p>${mark("critical")} Data loss: at least ${plural(plan.lostTransactions, "transaction")}.</p>` : nothing}
+      ${(plan.warnings ?? []).map((warning) => html`<p>${mark("warning")} ${warning}</p>`)}
       <p>${isFailover ? "Make sure that the old master is down or fenced: applications that still reach it would cause a split brain." : "Writes would pause briefly, and the other servers would be repointed."}</p>`;
   }
 

@@ -14,6 +14,10 @@ public final class PreflightText {
 
     private PreflightText() {}
 
+    public static String repointedLater(HostPort replica) {
+        return replica + " does not respond, and cannot be repointed until it returns";
+    }
+
     public static String switchoverRunning(String command) {
         return "a switchover is already running; see " + command;
     }

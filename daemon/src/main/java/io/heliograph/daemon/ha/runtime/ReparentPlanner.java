@@ -17,6 +17,7 @@ import io.heliograph.daemon.db.client.ReplicationTest;
 import io.heliograph.daemon.db.client.ServerError;
 import io.heliograph.daemon.db.client.ServerRequest;
 import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
@@ -125,13 +126,15 @@ public final class ReparentPlanner {
      * @param blockers empty if the operation can begin
      * @param lostTransactions for a failover, how many transactions this node saw on the master or a replica that the candidate has not
      *     received. The failover may still fetch some of them from another replica
+     * @param warnings what the operation cannot do, although that does not block it
      */
     public record Plan(
             @Nullable Reparent reparent,
             @Nullable HostPort candidate,
             long revision,
             List<Blocker> blockers,
-            long lostTransactions) {
+            long lostTransactions,
+            List<String> warnings) {
 
         /** Commits the start of a plan that has no blockers. The leader's controller then executes it. */
         public WriteOutcome begin(WriteService writes, String alias, String by) {
@@ -260,7 +263,7 @@ public final class ReparentPlanner {
     }
 
     private static Plan blocked(RegisteredCluster cluster, Kind kind, String message) {
-        return new Plan(null, null, cluster.revision().value(), List.of(new Blocker(kind, message)), 0);
+        return new Plan(null, null, cluster.revision().value(), List.of(new Blocker(kind, message)), 0, List.of());
     }
 
     /**
@@ -576,9 +579,9 @@ public final class ReparentPlanner {
                     .forEach(client -> preflight.block(
                             Kind.PRIVILEGED_CLIENT,
                             client
-                                    + " can write despite read_only: revoke READ ONLY ADMIN from this user, or stop the client."
-                                    + " If it never writes, as orchestrator with its recoveries off, add --allow-user "
-                                    + client.user()));
+                                    + " can write despite read_only. If it never writes, as orchestrator with its recoveries off, add --allow-user "
+                                    + client.user()
+                                    + "; otherwise, revoke READ ONLY ADMIN from this user, or stop the client"));
         }
         if (!request.isFailover() && !request.ignored().contains(Kind.UNDELIVERABLE)) {
             controller.undeliverable().forEach(problem -> preflight.block(Kind.UNDELIVERABLE, problem));
@@ -593,7 +596,13 @@ public final class ReparentPlanner {
         if (!request.isFailover() && blockers.isEmpty() && to != null) {
             blockers = testReplication(servers, from, to, true).stream().toList();
         }
-        return new Plan(preflight.reparent(), to, cluster.revision().value(), blockers, preflight.lostTransactions());
+        List<String> warnings = servers.outcomes().keySet().stream()
+                .filter(server -> !server.equals(from) && !servers.statuses().containsKey(server))
+                .filter(server -> !cluster.roles().isOutOfService(server))
+                .map(PreflightText::repointedLater)
+                .toList();
+        return new Plan(
+                preflight.reparent(), to, cluster.revision().value(), blockers, preflight.lostTransactions(), warnings);
     }
 
     /** Maps a host name to the monitored server with the same address. Waits for the DNS lookup, if one is needed. */

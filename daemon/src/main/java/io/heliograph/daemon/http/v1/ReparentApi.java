@@ -176,7 +176,14 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
                 .put("from", cluster.master().address().toString())
                 .put("to", Objects.toString(plan.candidate(), null))
                 .put("lostTransactions", plan.lostTransactions());
+        if (plan.blockers().isEmpty()) {
+            plan.warnings().forEach(warning -> addWarning(json, warning));
+        }
         return json.set("blockers", ClusterJson.blockers(plan.blockers()));
+    }
+
+    private static void addWarning(ObjectNode json, String warning) {
+        json.withArrayProperty("warnings").add(warning);
     }
 
     private ApiResponse result(String alias, String operation, ObjectNode planned, @Nullable Reparent reparent) {
@@ -201,11 +208,11 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
                     planned);
         }
         if (isPostPromoteDue(reparent)) {
-            planned.putArray("warnings").add("post-promote has not ended; see heliograph cluster show " + alias);
+            addWarning(planned, "post-promote has not ended; see heliograph cluster show " + alias);
         }
         Optional.ofNullable(reparent.progress().postPromoteFailure())
                 .filter(text -> !text.isEmpty())
-                .ifPresent(text -> planned.putArray("warnings").add(text));
+                .ifPresent(text -> addWarning(planned, text));
         return ApiResponse.ok(planned.put("from", reparent.from().toString())
                 .put("to", reparent.to().toString())
                 .put("reason", reparent.reason())

@@ -7,6 +7,7 @@ import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.net.HostPort;
@@ -153,8 +154,13 @@ public final class Attempt {
         return TimelineText.privilegedWriter(client, server);
     }
 
-    /** Records a server's GTID set, and returns for how long it has not changed. */
-    Duration recordProgress(HostPort server, Sample<GtidSet> executed) {
+    /** Records a replica's GTID set, and returns for how long it has applied nothing although it has something to apply. */
+    Duration recordProgress(HostPort server, Sample<ProbeResult> replica) {
+        if (Replicas.isDrained(replica.value())) {
+            applied.remove(server);
+            return Duration.ZERO;
+        }
+        Sample<GtidSet> executed = replica.with(replica.value().server().executed());
         Sample<GtidSet> first =
                 applied.merge(server, executed, (old, next) -> old.value().equals(next.value()) ? old : next);
         return executed.sent().since(first.received());

@@ -479,46 +479,38 @@ final class Failover {
     private List<HostPort> withoutDrawbacks(List<HostPort> eligible) {
         List<HostPort> best = eligible;
         for (Candidates.Drawback drawback : Candidates.Drawback.values()) {
-            best = passOverIfPossible(
-                    best,
-                    server -> replicas.has(server, drawback),
-                    server -> canBePromotedSoon(server) || isReceivingFromDonor(server));
+            // the readiness has not listed such a candidate, so a listed one gets longer to catch up
+            best = passOverIfPossible(best, server -> replicas.has(server, drawback), Attempt.TIMEOUT);
         }
         // as the readiness does, prefer replicas within the maximum data loss
-        best = passOverIfPossible(best, server -> !isWithinLossLimit(server), this::canBePromotedSoon);
-        return passOverIfPossible(best, ranking::isTooNew, this::canBePromotedSoon);
+        best = passOverIfPossible(best, server -> !isWithinLossLimit(server), RESCUE_TIMEOUT);
+        return passOverIfPossible(best, ranking::isTooNew, RESCUE_TIMEOUT);
     }
 
+    /** @param catchUpTimeout for how long a lossless failover lets a better server fetch transactions from a donor */
     private List<HostPort> passOverIfPossible(
-            List<HostPort> servers, Predicate<HostPort> isUndesirable, Predicate<HostPort> isWorthWaitingFor) {
+            List<HostPort> servers, Predicate<HostPort> isUndesirable, Duration catchUpTimeout) {
         List<HostPort> better = servers.stream().filter(isUndesirable.negate()).toList();
+        boolean mayCatchUp = !mayLoseData() && !round.hasTakenLongerThan(catchUpTimeout);
         boolean isPossible = better.stream()
-                .anyMatch(server -> round.at(server).source() != null
-                        && (isWorthWaitingFor.test(server) || !round.hasTakenLongerThan(RESCUE_TIMEOUT)));
+                .filter(server -> round.at(server).source() != null)
+                .anyMatch(server -> (isDrainedOrProgressing(server) && (mayCatchUp || hasReceivedEnough(server)))
+                        || !round.hasTakenLongerThan(RESCUE_TIMEOUT));
         return isPossible ? better : servers;
     }
 
-    /** Whether a server has received enough, and is not kept from applying it. */
-    private boolean canBePromotedSoon(HostPort server) {
-        Duration stalled = round.attempt()
-                .recordProgress(
-                        server, round.sample().with(round.at(server).server().executed()));
-        boolean isDrainedOrProgressing = Replicas.isDrained(round.at(server))
+    private boolean isDrainedOrProgressing(HostPort server) {
+        Duration stalled = round.attempt().recordProgress(server, round.sample().with(round.at(server)));
+        return Replicas.isDrained(round.at(server))
                 || (stalled.compareTo(BLOCKED_APPLIER_DELAY) < 0 && !round.hasTakenLongerThan(Attempt.TIMEOUT));
-        boolean isReceived = mayLoseData()
+    }
+
+    private boolean hasReceivedEnough(HostPort server) {
+        return mayLoseData()
                 ? isWithinLossLimit(server)
                 : reachableReplicas()
                         .filter(other -> !isErrantNonMember(other) && !Replicas.isOutOfServiceNonMember(cluster, other))
                         .allMatch(other -> Replicas.contains(round.at(server), round.at(other)));
-        return isDrainedOrProgressing && isReceived;
-    }
-
-    /** In a lossless failover, a slow link is no reason to promote a server that the readiness has not listed. */
-    private boolean isReceivingFromDonor(HostPort server) {
-        return !mayLoseData()
-                && cluster.roles().has(server, RoleState.Flag.BELOW_DONOR)
-                && round.at(server).isConnected()
-                && !round.hasTakenLongerThan(Attempt.TIMEOUT);
     }
 
     // ---- helpers

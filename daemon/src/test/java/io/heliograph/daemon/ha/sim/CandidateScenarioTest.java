@@ -211,8 +211,8 @@ class CandidateScenarioTest extends Scenario {
         assertThat(ready().candidates()).containsExactly(db2.address());
     }
 
-    /** db2 has a write that may be errant, and the last server, the only listed candidate, receives everything this late. */
-    private void giveTheOnlyCandidateASlowLink(long lagMillis) {
+    /** Excludes db2 by a write that may be errant. The only candidate is then the last server, which lags by this much. */
+    private void leaveOnlyALaggingCandidate(long lagMillis) {
         assertThat(db2.writeAsAdmin(transaction -> {})).isTrue();
         last.setReceiveLag(lagMillis);
         sim.run(15_000);
@@ -229,7 +229,7 @@ class CandidateScenarioTest extends Scenario {
             sim.db(3).kill();
             sim.expect("db3 has left the semi-sync set", 20_000, () -> !has(sim.db(3), RoleState.Flag.MEMBER));
         }
-        giveTheOnlyCandidateASlowLink(5_000);
+        leaveOnlyALaggingCandidate(5_000);
 
         db1.kill();
         sim.expect("the candidate replicates from the donor", 10_000, () -> last.replicatesFrom(db2));
@@ -240,6 +240,31 @@ class CandidateScenarioTest extends Scenario {
         }
 
         expectMaster(last);
+    }
+
+    @Test
+    void when_a_suspect_donor_applies_slowly_then_the_failover_still_waits_for_the_listed_candidate() {
+        start(Setup.semiSync(MARIADB, 3));
+        leaveOnlyALaggingCandidate(1_000);
+        db2.setApplierBlocked(true);
+        sim.run(300);
+
+        db1.kill();
+        sim.after(6_000, () -> db2.setApplierBlocked(false));
+
+        expectMaster(last, 15_000);
+    }
+
+    @Test
+    void when_the_listed_candidate_cannot_catch_up_in_ten_seconds_then_writes_resume_on_its_donor() {
+        start(Setup.semiSync(MARIADB, 3));
+        leaveOnlyALaggingCandidate(5_000);
+
+        db1.kill();
+        last.setReceiveLag(HOUR);
+
+        expectNoPromotion(10_000);
+        expectMaster(db2, 10_000); // its first commits wait five seconds for an ACK
     }
 
     @Test

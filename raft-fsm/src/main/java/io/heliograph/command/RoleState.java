@@ -90,7 +90,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         SEEN_AWAITING_ACKS(18),
         /** A failover repoints it to a donor, or has done so. Unlike an intermediate master, that source is not kept. */
         BELOW_DONOR(19),
-        /** It has transactions that its master lost in a restart. That is harmless until the master accepts writes again, and reuses their GTIDs. */
+        /** It has transactions that its master lost in a restart, or is down and may have them. That is harmless until the master accepts writes again, and reuses their GTIDs. */
         AHEAD_OF_MASTER(20);
 
         private final int wireId;
@@ -431,6 +431,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                             Flag.ENABLE_SEMI_SYNC,
                             Flag.NEEDS_PURGED,
                             Flag.NO_ACKNOWLEDGED_LOSS)
+                    // another master reuses none of the old one's GTIDs
                     .set(server, has(server, Flag.AHEAD_OF_MASTER) && master.equals(old), Flag.AHEAD_OF_MASTER)
                     .set(server, has(server, Flag.MEMBER) || sources.contains(master), Flag.MEMBER)
                     .withFormerSources(

@@ -463,13 +463,10 @@ public final class Candidates {
         int firstConsequence = faults.size();
         replicationFault(server).ifPresent(faults::add);
         settingsFault(kindOfSettings(status), status.replicationBlockers()).ifPresent(faults::add);
-        // list errant transactions before an applier error, because they are its likely cause
-        errantFault(server)
-                .ifPresent(fault -> faults.add(
-                        !probe.errant().isEmpty() && !probe.receiving() && probe.isConnected()
-                                ? firstConsequence
-                                : faults.size(),
-                        fault));
+        // list errant transactions before a replication error of which they are the likely cause
+        boolean isCause = (!probe.errant().isEmpty() && !probe.receiving() && probe.isConnected())
+                || cluster.roles().has(server, RoleState.Flag.MAY_HAVE_DIVERGED);
+        errantFault(server).ifPresent(fault -> faults.add(isCause ? firstConsequence : faults.size(), fault));
         settingsFault(Kind.REPLICATION_SETTINGS, status.promotionBlockers()).ifPresent(faults::add);
         // report lag and suspected errant transactions only without another fault, from which they usually follow
         if (masterProbe.writable() && faults.isEmpty()) {

@@ -10,7 +10,6 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.RebuildText;
-import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.fsm.RegisteredCluster;
@@ -98,8 +97,7 @@ final class Publication {
                     && !round.isReachable(server)
                     && !round.view().isAlias(server)
                     && !state.has(server, Flag.REPLACED)
-                    && history.receivedMillis()
-                            <= round.probes().get(old).history().aliveMillis() + ClusterView.FRESH.toMillis()) {
+                    && history.hasReplicatedUntilEndOf(round.probes().get(old).history())) {
                 next = next.with(server, Flag.MAY_HAVE_DIVERGED);
             }
         }

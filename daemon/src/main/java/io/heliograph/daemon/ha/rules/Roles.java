@@ -13,6 +13,7 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
@@ -160,7 +161,7 @@ public final class Roles {
     // ---- what the log must know
 
     private RoleState nextState() {
-        RoleState next = withReplicasAheadOfMaster();
+        RoleState next = withHoldersOfLostTransactions();
         for (HostPort server : replicas()) {
             next = withAmbiguousGtids(
                     AutoRebuild.observe(cluster, next, server, at(server).server()), server);
@@ -192,27 +193,57 @@ public final class Roles {
 
     /**
      * An operator can make a master writable that has lost transactions. It then reuses their GTIDs, and no later probe can tell which replicas have the
-     * lost ones. So they are recorded while the restarted master is still read-only.
+     * lost ones. So those replicas are flagged while the restarted master is still read-only, and count as diverged once it is writable.
      */
-    private RoleState withReplicasAheadOfMaster() {
+    private RoleState withHoldersOfLostTransactions() {
         RoleState next = state;
-        ServerStatus status = at(master).server();
-        String lastWritable = state.of(master).runId();
         if (hasWritableMaster()) {
             for (HostPort server : state.all(Flag.AHEAD_OF_MASTER)) {
                 next = next.without(server, Flag.AHEAD_OF_MASTER).with(server, Flag.MAY_HAVE_DIVERGED);
             }
-        } else if (view.isReachable(master)
-                && !cluster.isChangingMaster()
-                && !status.isWritable()
-                && !lastWritable.isEmpty()
-                && !lastWritable.equals(status.runId())) {
-            for (HostPort server : replicas()) {
-                GtidSet received = at(server).server().retrieved().of(status.id());
-                next = next.set(server, !status.hasLogged(received), Flag.AHEAD_OF_MASTER);
+        } else if (hasMasterRestartedReadOnly()) {
+            for (HostPort server : servers()) {
+                next = next.set(
+                        server, !server.equals(master) && mayHaveLostTransactions(server), Flag.AHEAD_OF_MASTER);
             }
         }
         return next;
+    }
+
+    private boolean hasMasterRestartedReadOnly() {
+        String writableRunId = state.of(master).runId();
+        return view.isReachable(master)
+                && !cluster.isChangingMaster()
+                && !at(master).writable()
+                && !writableRunId.isEmpty()
+                && !writableRunId.equals(at(master).server().runId());
+    }
+
+    /** Whether a replica may have transactions that the restarted master has lost. */
+    private boolean mayHaveLostTransactions(HostPort server) {
+        ServerStatus status = at(master).server();
+        boolean isFlagged = state.has(server, Flag.AHEAD_OF_MASTER);
+        if (view.isReachable(server)) {
+            // a privileged client can reuse the GTIDs despite read_only
+            return isAheadOfMaster(at(server).server()) || (isFlagged && status.mayHaveWrittenSinceStart());
+        }
+        ServerHistory own = probes.get(server).history();
+        ServerHistory ofMaster = probes.get(master).history();
+        boolean hasMasterLostAny = isAheadOfMaster(ofMaster.written())
+                || isAheadOfMaster(own.received())
+                || replicas().stream()
+                        .anyMatch(other -> isAheadOfMaster(at(other).server()));
+        return isFlagged
+                || (hasMasterLostAny
+                        && !view.isAlias(server)
+                        && !state.has(server, Flag.REPLACED)
+                        && !state.isOutOfService(server)
+                        && own.hasReplicatedUntilEndOf(ofMaster));
+    }
+
+    private boolean isAheadOfMaster(ServerStatus other) {
+        ServerStatus status = at(master).server();
+        return !status.hasLogged(other.retrieved().of(status.id()));
     }
 
     /**

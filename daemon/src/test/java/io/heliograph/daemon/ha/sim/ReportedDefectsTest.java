@@ -280,22 +280,39 @@ class ReportedDefectsTest extends Scenario {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {MARIADB, MYSQL})
+    @CsvSource({
+        MARIADB + ", nothing",
+        MYSQL + ", nothing",
+        MARIADB + ", the holder is down",
+        MYSQL + ", the holder is down",
+        MARIADB + ", a privileged client writes first"
+    })
     void when_the_operator_makes_a_master_writable_that_has_lost_transactions_then_only_their_holder_is_errant(
-            String version) {
+            String version, String complication) {
         start(Setup.asynchronous(version, 3));
         sim.operator.pause(null, 600_000);
         last.stopReplication();
         SimServer.Backup beforeLoss = db1.backUp();
-        sim.run(500);
+        sim.run(2_500);
+        if (complication.equals("the holder is down")) {
+            db2.kill();
+        }
         db1.restore(beforeLoss);
         sim.run(10_000);
         assertThat(sim.status().has(Condition.ERRANT_TRANSACTIONS))
                 .as("the replica with all transactions is still a candidate")
                 .isFalse();
 
+        while (complication.equals("a privileged client writes first")
+                && db1.transactions().size() <= db2.transactions().size()) {
+            assertThat(db1.writeAsAdmin(transaction -> {})).isTrue();
+        }
+        sim.run(2_000);
         sim.operator.run("mysql -h db1 -P 3306 -e 'set global read_only = 0'");
         sim.run(2_000);
+        if (!db2.isRunning()) {
+            db2.restart(true);
+        }
         db2.startReplication();
         last.startReplication();
         sim.run(15_000);

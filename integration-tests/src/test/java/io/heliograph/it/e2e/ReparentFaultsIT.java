@@ -92,7 +92,8 @@ class ReparentFaultsIT extends ReparentFixture {
                 application.awaitWrites(20);
                 JsonResponse response = switchover(Map.of("candidate", address(to)));
                 assertThat(response.status()).as(response.toString()).isEqualTo(200);
-                assertThat(response.body().at("/warnings/0").asText()).startsWith(address(3) + " does not respond");
+                assertThat(response.body().at("/warnings/0").asText())
+                        .startsWith("the check of " + address(3) + " failed");
             }
             application.awaitWrites(20);
         }

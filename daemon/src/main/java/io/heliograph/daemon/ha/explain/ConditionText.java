@@ -1,10 +1,9 @@
 package io.heliograph.daemon.ha.explain;
 
 import io.heliograph.daemon.ha.model.ActiveCondition;
+import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.net.HostPort;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The messages of conditions and of health checks, and their parts. {@link Advice} has the next steps. */
@@ -49,18 +48,20 @@ public final class ConditionText {
         return "an automatic failover to " + candidate + start;
     }
 
-    /** For example, "a replica is unreachable (db2:3306, db3:3306), so " and the consequence; only the consequence if there are no causes. */
-    public static String causedBy(List<ActiveCondition> causes, String consequence) {
-        List<String> clauses = causes.stream()
-                .collect(Collectors.groupingBy(
-                        ActiveCondition::kind,
-                        LinkedHashMap::new,
-                        Collectors.mapping(cause -> String.valueOf(cause.server()), Collectors.joining(", "))))
-                .entrySet()
-                .stream()
-                .map(servers -> servers.getKey().description() + " (" + servers.getValue() + ")")
+    /** Begins a message with the faults that can keep replicas from sending ACKs: {@code no response from db2:3306, db3:3306; MESSAGE}. */
+    public static String afterFaultsOfReplicas(List<ActiveCondition> faults, String message) {
+        return listOf(Condition.DEAD_REPLICA, "no response from ", faults)
+                + listOf(Condition.REPLICATION_STOPPED, "replication has stopped on ", faults)
+                + listOf(Condition.ERRANT_TRANSACTIONS, "errant transactions on ", faults)
+                + message;
+    }
+
+    private static String listOf(Condition kind, String prefix, List<ActiveCondition> faults) {
+        List<String> servers = faults.stream()
+                .filter(fault -> fault.kind() == kind)
+                .map(fault -> String.valueOf(fault.server()))
                 .toList();
-        return clauses.isEmpty() ? consequence : String.join(", and ", clauses) + ", so " + consequence;
+        return servers.isEmpty() ? "" : prefix + String.join(", ", servers) + "; ";
     }
 
     public static String committingAlone(HostPort master, String advice) {

@@ -14,8 +14,8 @@ public final class PreflightText {
 
     private PreflightText() {}
 
-    public static String repointedLater(HostPort replica) {
-        return replica + " does not respond, and cannot be repointed until it returns";
+    public static String cannotBeRepointed(HostPort replica, String error) {
+        return "the check of " + replica + " failed (" + error + "); while that lasts, it cannot be repointed";
     }
 
     public static String switchoverRunning(String command) {

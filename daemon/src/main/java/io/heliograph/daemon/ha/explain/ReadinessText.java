@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.explain;
 
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -74,8 +75,9 @@ public final class ReadinessText {
                 + " do not wait for a semi-sync ACK indefinitely, and no maximum data loss is set. --auto-failover sets semi-sync up; if you accept a loss instead";
     }
 
-    public static String semiSyncReplicaUnreachable(HostPort server, boolean isDown, boolean needsDeclaration) {
-        return "the semi-sync replica " + server + (isDown ? " is unreachable" : " cannot be probed")
+    public static String semiSyncReplicaUnknown(HostPort server, ProbeResult probe, boolean needsDeclaration) {
+        return "the semi-sync replica " + server
+                + (probe.isDown() ? " is unreachable" : " has not been probed successfully")
                 + ", and could hold the only copy of an acknowledged write"
                 + (needsDeclaration ? ", unless you are sure that it is stopped" : "");
     }
@@ -156,7 +158,7 @@ public final class ReadinessText {
     public static String privilegedUsers(List<String> users, HostPort master) {
         return "read_only would not fence " + master + ", because these connected users can write despite it: "
                 + String.join(", ", users)
-                + "; unless they never write, revoke READ ONLY ADMIN from them, and from their roles";
+                + "; if they write, revoke READ ONLY ADMIN from them, and from their roles";
     }
 
     public static String priceOfSelfFencing(long seconds) {

@@ -22,7 +22,7 @@ public final class RebuildText {
             "has not become read-only, or has not stopped its receiver; the leader's log says why";
 
     public static final String RESTARTING = "has not restarted with its copy yet";
-    public static final String HAS_WAITING_COMMITS = "has transactions whose commits still wait on the master";
+    public static final String COMMITS_WAIT_ON_MASTER = "has transactions whose commits still wait on the master";
     public static final String STARTS_WITH_ACKS =
             "would send semi-sync ACKs as soon as it restarts; remove the replica side of semi-sync from its option file, and restart it";
     public static final String ERRANT_IS_DELAYED =

@@ -357,7 +357,7 @@ public record Assessment(
             return Optional.of(new Blocker(
                     Blocker.Kind.PROBE_FAILED,
                     server,
-                    ReadinessText.semiSyncReplicaUnreachable(server, at(server).isDown(), needsDeclaration),
+                    ReadinessText.semiSyncReplicaUnknown(server, at(server), needsDeclaration),
                     needsDeclaration ? Commands.declareStopped(cluster.alias(), server) : command));
         }
         if (needsVerification && !Replicas.isVerified(cluster, server, at(server))) {

@@ -98,7 +98,7 @@ public record Conditions(
                 .or(this::ofMaster)
                 .ifPresent(each -> all.add(each.kind() == Condition.SPLIT_BRAIN ? 0 : all.size(), each));
         if (isCommittingAlone()) {
-            all.add(Diagnosis.withCausesOfMissingAcks(committingAlone(), all));
+            all.add(committingAlone());
         }
         if (hasWorkingMaster()) {
             unavailableFailover().ifPresent(all::add);
@@ -260,12 +260,11 @@ public record Conditions(
     }
 
     private ActiveCondition committingAlone() {
+        String message = ConditionText.committingAlone(
+                master(), Advice.text(Condition.COMMITTING_ALONE, cluster.alias(), master()));
+        List<ActiveCondition> faults = isDiagnosisCurrent() ? diagnosis.ofReplicas() : List.of();
         return new ActiveCondition(
-                Condition.COMMITTING_ALONE,
-                null,
-                ConditionText.committingAlone(
-                        master(), Advice.text(Condition.COMMITTING_ALONE, cluster.alias(), master())),
-                "");
+                Condition.COMMITTING_ALONE, null, ConditionText.afterFaultsOfReplicas(faults, message), "");
     }
 
     private Optional<ActiveCondition> unavailableFailover() {

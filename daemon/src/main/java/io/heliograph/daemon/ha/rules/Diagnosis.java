@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -42,9 +41,6 @@ public record Diagnosis(
         List<ActiveCondition> ofReplicas) {
 
     public static final Diagnosis NONE = new Diagnosis(Verdict.keep(Condition.NONE), null, null, List.of());
-
-    private static final Set<Condition> CAUSES_OF_MISSING_ACKS =
-            Set.of(Condition.DEAD_REPLICA, Condition.REPLICATION_STOPPED, Condition.ERRANT_TRANSACTIONS);
 
     /** Whether the master is as published, and no server has a fault. */
     public boolean isHealthy() {
@@ -155,17 +151,10 @@ public record Diagnosis(
         if (ofMaster != null
                 && ofMaster.kind() == Condition.WRITES_BLOCKED
                 && awaitsAck(view.get(master).server())) {
-            ofMaster = withCausesOfMissingAcks(ofMaster, ofReplicas);
+            // a summary shows only this condition, which is the most severe
+            ofMaster = ofMaster.withMessage(ConditionText.afterFaultsOfReplicas(ofReplicas, ofMaster.message()));
         }
         return new Diagnosis(verdict, master, ofMaster, List.copyOf(ofReplicas));
-    }
-
-    /** Begins the message with the faults that keep replicas from sending ACKs. They are only warnings, so a summary shows the consequence instead. */
-    static ActiveCondition withCausesOfMissingAcks(ActiveCondition consequence, List<ActiveCondition> ofReplicas) {
-        List<ActiveCondition> causes = ofReplicas.stream()
-                .filter(fault -> CAUSES_OF_MISSING_ACKS.contains(fault.kind()))
-                .toList();
-        return consequence.withMessage(ConditionText.causedBy(causes, consequence.message()));
     }
 
     private static boolean awaitsAck(ServerStatus master) {

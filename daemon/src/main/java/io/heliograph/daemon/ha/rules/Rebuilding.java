@@ -271,7 +271,7 @@ final class Rebuilding {
         if (errant.isEmpty() || rebuild().plan().discardsErrant()) {
             return List.of();
         } else if (source.waitingCommits() > 0 && !errant.of(source.id()).isEmpty()) {
-            return await(server, RebuildText.HAS_WAITING_COMMITS);
+            return await(server, RebuildText.COMMITS_WAIT_ON_MASTER);
         } else if (Replicas.isApplierRunning(recipient) && !status.executed().contains(errant)) {
             return await(server, ServerClauses.APPLYING_RELAY_LOG);
         }

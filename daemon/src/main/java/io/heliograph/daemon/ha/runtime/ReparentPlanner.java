@@ -126,7 +126,7 @@ public final class ReparentPlanner {
      * @param blockers empty if the operation can begin
      * @param lostTransactions for a failover, how many transactions this node saw on the master or a replica that the candidate has not
      *     received. The failover may still fetch some of them from another replica
-     * @param warnings what the operation cannot do, although that does not block it
+     * @param warnings one for each replica that could not be checked
      */
     public record Plan(
             @Nullable Reparent reparent,
@@ -579,7 +579,7 @@ public final class ReparentPlanner {
                     .forEach(client -> preflight.block(
                             Kind.PRIVILEGED_CLIENT,
                             client
-                                    + " can write despite read_only. If it never writes, as orchestrator with its recoveries off, add --allow-user "
+                                    + " can write despite read_only. If it never writes, like orchestrator with its recoveries off, add --allow-user "
                                     + client.user()
                                     + "; otherwise, revoke READ ONLY ADMIN from this user, or stop the client"));
         }
@@ -599,7 +599,8 @@ public final class ReparentPlanner {
         List<String> warnings = servers.outcomes().keySet().stream()
                 .filter(server -> !server.equals(from) && !servers.statuses().containsKey(server))
                 .filter(server -> !cluster.roles().isOutOfService(server))
-                .map(PreflightText::repointedLater)
+                .map(server -> PreflightText.cannotBeRepointed(
+                        server, servers.outcome(server).message()))
                 .toList();
         return new Plan(
                 preflight.reparent(), to, cluster.revision().value(), blockers, preflight.lostTransactions(), warnings);

@@ -1333,7 +1333,7 @@ components:
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }
         timeline: { $ref: "#/components/schemas/Timeline" }
-        warnings: { description: "Present if a replica does not respond, or if the post-promote hook has failed or has not ended.", type: array, items: { type: string } }
+        warnings: { description: "Present if a replica could not be checked, or if the post-promote hook has failed or has not ended.", type: array, items: { type: string } }
         readiness: { description: "For a dry run.", $ref: "#/components/schemas/Readiness" }
         lastOperation: { description: "For a dry run.", $ref: "#/components/schemas/Operation" }
       required: [alias, from, to, blockers, lostTransactions]

@@ -243,10 +243,10 @@ class MassFailoverTest {
         runUntil(() -> replaced() > 10, Duration.ofSeconds(15));
 
         areProbesStuck = true;
-        runFor(Duration.ofMillis(3_200));
-        long begun = begun();
+        runFor(Duration.ofMillis(3_200)); // a probe counts as recent for three seconds
+        long before = begun();
         runFor(Duration.ofSeconds(5));
-        assertThat(begun()).isEqualTo(begun).isLessThan(CLUSTERS);
+        assertThat(begun()).isEqualTo(before).isLessThan(CLUSTERS);
 
         areProbesStuck = false;
         runUntil(() -> replaced() == CLUSTERS, Duration.ofSeconds(30));

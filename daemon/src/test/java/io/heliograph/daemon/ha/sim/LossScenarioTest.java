@@ -126,7 +126,8 @@ class LossScenarioTest extends Scenario {
             }
         });
         sim.run(25_000);
-        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("shop; revoke READ ONLY ADMIN"));
+        assertThat(ready().warnings())
+                .anyMatch(warning -> warning.contains("shop; if they write, revoke READ ONLY ADMIN"));
         Runnable heal = isolateMasterWithApplication();
         expectFailover();
 

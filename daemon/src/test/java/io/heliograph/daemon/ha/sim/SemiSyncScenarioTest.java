@@ -77,7 +77,7 @@ class SemiSyncScenarioTest extends Scenario {
                 .startsWith(Condition.DEAD_REPLICA, Condition.DEAD_REPLICA)
                 .contains(Condition.COMMITTING_ALONE);
         assertThat(sim.status().worst().severity()).isEqualTo(Condition.Severity.CRITICAL);
-        assertThat(sim.status().worst().message()).startsWith("a replica is unreachable (db2:3306, db3:3306), so db1");
+        assertThat(sim.status().worst().message()).startsWith("no response from db2:3306, db3:3306; db1");
     }
 
     @Test
@@ -89,7 +89,7 @@ class SemiSyncScenarioTest extends Scenario {
         sim.run(20_000);
 
         assertThat(sim.status().worst().kind()).isEqualTo(Condition.WRITES_BLOCKED);
-        assertThat(sim.status().worst().message()).startsWith("a replica is unreachable (db2:3306, db3:3306), so ");
+        assertThat(sim.status().worst().message()).startsWith("no response from db2:3306, db3:3306; db1");
     }
 
     @Test

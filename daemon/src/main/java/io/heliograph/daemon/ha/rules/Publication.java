@@ -92,16 +92,30 @@ final class Publication {
                 GtidSet received =
                         round.view().actual(server).server().retrieved().of(status.id());
                 next = lost.isEmpty() && status.hasLogged(received) ? next : withDivergedRecipient(next, server);
-            } else if (master.equals(old)
-                    && !lost.isEmpty()
-                    && !round.isReachable(server)
-                    && !round.view().isAlias(server)
-                    && !state.has(server, Flag.REPLACED)
-                    && history.hasReplicatedUntilEndOf(round.probes().get(old).history())) {
-                next = next.with(server, Flag.MAY_HAVE_DIVERGED);
+            } else {
+                boolean mayHaveReceivedLost = master.equals(old)
+                        && !lost.isEmpty()
+                        && !round.isReachable(server)
+                        && !state.has(server, Flag.REPLACED)
+                        && history.hasReplicatedUntilEndOf(
+                                round.probes().get(old).history());
+                next = !round.view().isAlias(server) && (mayHaveReceivedLost || hasTransactionsLostByMaster(server))
+                        ? next.with(server, Flag.MAY_HAVE_DIVERGED)
+                        : next;
             }
         }
         return next;
+    }
+
+    /** The master can have lost them long ago, before it was replaced and rejoined. */
+    private boolean hasTransactionsLostByMaster(HostPort server) {
+        ServerStatus status = round.at(master).server();
+        ServerStatus known = round.isReachable(server)
+                ? round.at(server).server()
+                : round.probes().get(server).history().received();
+        return !server.equals(master)
+                && !cluster.roles().isOutOfService(server)
+                && !status.hasLogged(known.retrieved().of(status.id()));
     }
 
     /** A failover does not wait for the transactions of a server that is being rebuilt. */

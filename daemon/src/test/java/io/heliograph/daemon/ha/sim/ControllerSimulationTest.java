@@ -47,6 +47,7 @@ class ControllerSimulationTest {
         "330169, the log records the position of a replica below an errant one",
         "330207, a delayed replica is to be rebuilt before it has applied its errant transactions",
         "336909865, the operator accepts a master that has lost what a delayed replica has in its relay log",
+        "530185, a former master is promoted again, and a delayed replica has what it had lost",
         "441634, a restarted master has lost what only a delayed replica has, and the operator aborts",
         "231829, the only replica passes for a second address of the master"
     })

@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -315,6 +316,37 @@ class ReportedDefectsTest extends Scenario {
         }
         db2.startReplication();
         last.startReplication();
+        sim.run(15_000);
+
+        assertThat(sim.status().conditions())
+                .filteredOn(each -> each.kind() == Condition.ERRANT_TRANSACTIONS)
+                .extracting(ActiveCondition::server)
+                .containsExactly(db2.address());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_former_master_that_has_lost_transactions_is_promoted_again_then_their_holder_stays_errant(
+            String version) {
+        start(Setup.asynchronous(version, 3));
+        sim.operator.pause(null, 600_000);
+        last.stopReplication();
+        db2.setApplierBlocked(true); // so that it cannot pass its relay log on
+        SimServer.Backup beforeLoss = db1.backUp();
+        sim.run(500);
+        db1.restore(beforeLoss);
+        last.startReplication();
+        sim.run(3_000);
+        heliograph("failover orders --candidate " + last.address() + " --force");
+        expectMaster(last);
+        expectCompletion();
+        assertThat(has(db2, RoleState.Flag.ERRANT)).isTrue();
+
+        heliograph("switchover orders --candidate " + db1.address());
+        expectMaster(db1);
+        sim.run(5_000);
+        db2.setApplierBlocked(false);
+        db2.startReplication();
         sim.run(15_000);
 
         assertThat(sim.status().conditions())

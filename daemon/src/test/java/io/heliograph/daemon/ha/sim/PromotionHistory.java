@@ -133,6 +133,7 @@ final class PromotionHistory {
             return;
         }
         SimServer next = any(candidates);
+        tools.promotions.onChosen(next);
         long at = 0;
         if (isPlanned) {
             sim.trace("the tool demotes " + old);
@@ -152,6 +153,7 @@ final class PromotionHistory {
     }
 
     private void promote(SimNode place, SimServer old, SimServer next, boolean isPlanned) {
+        tools.promotions.onChosen(null);
         if (!next.isRunning() || tools.promotions.hasLostData(next)) {
             return;
         }
@@ -213,6 +215,8 @@ final class PromotionHistory {
         master.changeSource(null);
         master.setWritable();
         others(master).forEach(each -> tools.attach(each, master));
+        tools.promotions.onChosen(null);
+        tools.promotions.onRebuilt(master); // whatever it has lost, the operators have made its data the cluster's
         if (sim.setup.hasVirtualAddress) {
             reassignVirtualAddress();
         }

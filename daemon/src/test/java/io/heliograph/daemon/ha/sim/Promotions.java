@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks S5 for a cluster that {@link OtherTools} manage: the nodes publish only a server that was promoted, that has not lost its data
@@ -66,6 +67,9 @@ final class Promotions {
     /** The PostgreSQL servers whose restore has ended with a new timeline. */
     private final Set<SimServer> recovered = new HashSet<>();
 
+    /** The replica that the tool is about to promote, and to which it may have repointed the others. */
+    private @Nullable SimServer chosen;
+
     private long unusedMillis;
     private long acceptedMillis;
 
@@ -88,6 +92,11 @@ final class Promotions {
     void onPromoted(SimServer server) {
         promoted.add(server);
         onRebuilt(server);
+    }
+
+    /** @param server null when the tool's failover has ended */
+    void onChosen(@Nullable SimServer server) {
+        chosen = server;
     }
 
     /** A server has become writable, and is not meant to be the master. */
@@ -128,6 +137,9 @@ final class Promotions {
     /** The nodes have published a master. */
     void onDetected() {
         SimServer server = sim.master();
+        if (server == chosen && server.isWritable() && !hasLostData(server)) {
+            onPromoted(server); // an accident has made it writable a moment before the tool would have
+        }
         boolean isIntact = sim.now() - lostAt.getOrDefault(server, sim.now()) < DECISION_MILLIS;
         if (server == promoted.get(0) || (promoted.contains(server) && isIntact)) {
             advanceTo(server);

@@ -113,9 +113,11 @@ final class Publication {
         ServerStatus known = round.isReachable(server)
                 ? round.at(server).server()
                 : round.probes().get(server).history().received();
+        // those that a rebuild has erased there are recorded already, so that they can be saved
+        GtidSet recorded = GtidSet.parse(cluster.roles().of(server).ambiguousGtids());
         return !server.equals(master)
                 && !cluster.roles().isOutOfService(server)
-                && !status.hasLogged(known.retrieved().of(status.id()));
+                && !status.hasLogged(known.retrieved().of(status.id()).subtract(recorded));
     }
 
     /** A failover does not wait for the transactions of a server that is being rebuilt. */

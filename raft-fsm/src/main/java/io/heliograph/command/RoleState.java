@@ -78,7 +78,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         ENABLE_SEMI_SYNC(12),
         /** Its {@link #REJOIN} waits, because it has not applied transactions that the master has purged from its binary log. */
         NEEDS_PURGED(13),
-        /** It was unreachable, or {@link #AHEAD_OF_MASTER}, when its master began to reuse the GTIDs of lost transactions. Only the operator can compare its data. */
+        /** It had transactions that its master had lost, or was down and may have had them, when that master began to reuse their GTIDs. Only the operator can compare its data. */
         MAY_HAVE_DIVERGED(14),
         /** A {@link Rebuild} may have erased its data, and has not finished. Only another one, or the operator's word, clears this. */
         INCOMPLETE(15),

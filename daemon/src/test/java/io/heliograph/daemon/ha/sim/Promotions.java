@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>A promoted server may be published for {@link #DECISION_MILLIS} after it has lost its data. The master's condition then says so.
  *   <li>{@link Accidents} duplicate no id of an unmonitored server, nor of one that has started in the same second.
  * </ol>
+ *
+ * <p>Two more servers count as promoted, and the product warns of neither: the tool's candidate, if it has its data and an accident makes it
+ * writable before the tool does; and the server from which the operators have rebuilt all others at the end of a history.
  */
 final class Promotions {
 

@@ -248,6 +248,7 @@ public final class BinaryFormat {
             writeHostPorts(out, entry.formerSources());
             writeString(out, entry.fencedGtids());
             writeString(out, entry.ambiguousGtids());
+            writeString(out, entry.errantGtids());
             writeOptional(out, entry.rebuild(), BinaryFormat::writeRebuild);
         }
     }
@@ -264,6 +265,7 @@ public final class BinaryFormat {
                             Set.copyOf(readList(
                                     in, unused -> ofWireId(RoleState.Flag.values(), RoleState.Flag::wireId, in))),
                             readHostPorts(in),
+                            readString(in),
                             readString(in),
                             readString(in),
                             in.readBoolean() ? readRebuild(in) : null));

@@ -111,6 +111,8 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
      * @param fencedGtids with {@link Flag#NO_ACKNOWLEDGED_LOSS}, its GTID set when a leader first saw it read-only; empty before that
      * @param ambiguousGtids errant transactions that it has, or may have, and whose GTIDs another server can reuse: a rebuild has erased them there, or
      *     they have that server's id. After the reuse, a comparison with the master no longer shows them
+     * @param errantGtids its errant transactions that originated on other servers, as last seen. Their origin can lose them, become the master, and reuse their
+     *     GTIDs while this server is down
      * @param rebuild the running or last one; null for none
      */
     public record Server(
@@ -119,9 +121,10 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
             List<HostPort> formerSources,
             String fencedGtids,
             String ambiguousGtids,
+            String errantGtids,
             @Nullable Rebuild rebuild) {
 
-        static final Server NONE = new Server("", Set.of(), List.of(), "", "", null);
+        static final Server NONE = new Server("", Set.of(), List.of(), "", "", "", null);
 
         public Server {
             flags = Collections.unmodifiableSet(copy(flags));
@@ -186,6 +189,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                 || servers.values().stream()
                         .anyMatch(each -> !Collections.disjoint(each.flags(), PENDING)
                                 || !each.ambiguousGtids().isEmpty()
+                                || !each.errantGtids().isEmpty()
                                 || (each.rebuild() != null && each.rebuild().isRunning()));
     }
 
@@ -263,6 +267,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                                 before.formerSources(),
                                 before.fencedGtids(),
                                 before.ambiguousGtids(),
+                                before.errantGtids(),
                                 before.rebuild()))
                 : this;
     }
@@ -271,31 +276,78 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         Server old = of(server);
         return with(
                 server,
-                new Server(runId, old.flags, old.formerSources, old.fencedGtids, old.ambiguousGtids, old.rebuild));
+                new Server(
+                        runId,
+                        old.flags,
+                        old.formerSources,
+                        old.fencedGtids,
+                        old.ambiguousGtids,
+                        old.errantGtids,
+                        old.rebuild));
     }
 
     public RoleState withFormerSources(HostPort server, List<HostPort> sources) {
         Server old = of(server);
         return with(
-                server, new Server(old.runId, old.flags, sources, old.fencedGtids, old.ambiguousGtids, old.rebuild));
+                server,
+                new Server(
+                        old.runId,
+                        old.flags,
+                        sources,
+                        old.fencedGtids,
+                        old.ambiguousGtids,
+                        old.errantGtids,
+                        old.rebuild));
     }
 
     public RoleState withFencedGtids(HostPort server, String gtids) {
         Server old = of(server);
         return with(
-                server, new Server(old.runId, old.flags, old.formerSources, gtids, old.ambiguousGtids, old.rebuild));
+                server,
+                new Server(
+                        old.runId,
+                        old.flags,
+                        old.formerSources,
+                        gtids,
+                        old.ambiguousGtids,
+                        old.errantGtids,
+                        old.rebuild));
     }
 
     public RoleState withAmbiguousGtids(HostPort server, String gtids) {
         Server old = of(server);
-        return with(server, new Server(old.runId, old.flags, old.formerSources, old.fencedGtids, gtids, old.rebuild));
+        return with(
+                server,
+                new Server(
+                        old.runId, old.flags, old.formerSources, old.fencedGtids, gtids, old.errantGtids, old.rebuild));
+    }
+
+    public RoleState withErrantGtids(HostPort server, String gtids) {
+        Server old = of(server);
+        return with(
+                server,
+                new Server(
+                        old.runId,
+                        old.flags,
+                        old.formerSources,
+                        old.fencedGtids,
+                        old.ambiguousGtids,
+                        gtids,
+                        old.rebuild));
     }
 
     public RoleState withRebuild(HostPort server, @Nullable Rebuild rebuild) {
         Server old = of(server);
         return with(
                 server,
-                new Server(old.runId, old.flags, old.formerSources, old.fencedGtids, old.ambiguousGtids, rebuild));
+                new Server(
+                        old.runId,
+                        old.flags,
+                        old.formerSources,
+                        old.fencedGtids,
+                        old.ambiguousGtids,
+                        old.errantGtids,
+                        rebuild));
     }
 
     /** Begins a rebuild. It continues the timeline of one that did not complete, which names the saved transactions. */
@@ -392,6 +444,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         for (HostPort server : servers.keySet()) {
             next = next.withRebuild(server, of(server).rebuild())
                     .withAmbiguousGtids(server, of(server).ambiguousGtids())
+                    .withErrantGtids(server, of(server).errantGtids())
                     .withAbortedRebuild(server, "aborted, because the group was restored")
                     .without(server, Flag.STOP_CLONE);
             // it may have been rebuilt and written to since the snapshot

@@ -882,7 +882,8 @@ public final class StateMachine {
                     cluster.withMonitoring(monitoring.withKnown(monitoring.lastReplicas(), others));
             RoleState roles = cluster.roles()
                     .without(server, Flag.MAY_HAVE_DIVERGED, Flag.INCOMPLETE)
-                    .withAmbiguousGtids(server, "");
+                    .withAmbiguousGtids(server, "")
+                    .withErrantGtids(server, "");
             return roles.equals(cluster.roles()) ? accepted : accepted.withRoles(roles);
         });
     }

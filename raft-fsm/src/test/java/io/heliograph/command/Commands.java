@@ -94,6 +94,7 @@ final class Commands {
                                     List.of(IPV6.address()),
                                     "0-1:1-9",
                                     "0-2:5-7",
+                                    "0-3:2-4",
                                     new Rebuild(
                                             8,
                                             PLAN,
@@ -103,7 +104,8 @@ final class Commands {
                                             new Rebuild.Progress(5, 6),
                                             new Reparent.Wait("no-donor", null, "why", "run"),
                                             List.of(new Step(1_700_000_000_000L, Step.Type.SAVED, "file")))),
-                    IPV6.address(), new RoleState.Server("", Set.of(RoleState.Flag.REJOIN), List.of(), "", "", null)));
+                    IPV6.address(),
+                            new RoleState.Server("", Set.of(RoleState.Flag.REJOIN), List.of(), "", "", "", null)));
 
     private Commands() {}
 
@@ -305,7 +307,7 @@ final class Commands {
                         protection,
                         Map.of(
                                 each.from(),
-                                new RoleState.Server(each.reason(), flags, each.earlierMasters(), "", "", null))));
+                                new RoleState.Server(each.reason(), flags, each.earlierMasters(), "", "", "", null))));
         return Map.ofEntries(
                 Map.entry(
                         Pause.class,

@@ -311,6 +311,51 @@ class FailoverDecisionsIT extends ReparentFixture {
         awaitMaster(2);
     }
 
+    @Test
+    void when_a_former_master_reuses_the_gtid_of_a_lost_transaction_then_the_replica_that_was_down_with_it_is_errant()
+            throws Exception {
+        configureReadOnlyStart(3);
+        databases.run(2, "stop slave");
+        String beforeLoss = query(1, "select @@gtid_binlog_state");
+        databases.run(1, "insert into notes values (100)");
+        await().atMost(SOON).until(() -> query(3, "select count(*) from notes").equals("1"));
+        databases.server(3).stop();
+        databases.run(
+                1,
+                "set session sql_log_bin = 0",
+                "delete from notes",
+                "set session sql_log_bin = 1",
+                "reset master",
+                "set global gtid_binlog_state = '" + beforeLoss + "'");
+        databases.server(1).stop();
+        databases.run(2, "start slave");
+        runInShell("heliograph failover orders --candidate " + address(2) + " --force --yes");
+        awaitMaster(2);
+
+        databases.server(3).startWithoutWaiting();
+        awaitErrantTransactions(3, "that " + address(2) + " lacks");
+        databases.server(1).startWithoutWaiting();
+        await("the rejoin").atMost(SOON).ignoreExceptions().until(() -> query(
+                        2, "select count(*) from information_schema.processlist where command = 'Binlog Dump'")
+                .equals("1"));
+        databases.server(3).stop();
+        awaitReparentDone(group.awaitLeader());
+        switchover(Map.of("candidate", address(1))).orThrow();
+        awaitMaster(1);
+        databases.run(1, "insert into notes values (200)", "insert into notes values (300)");
+        databases.server(3).startWithoutWaiting();
+
+        awaitErrantTransactions(3, "whose GTIDs it has reused");
+    }
+
+    private void awaitErrantTransactions(int server, String message) {
+        await("errant transactions").atMost(SOON).untilAsserted(() -> assertThat(
+                        topology().path("conditions"))
+                .as(() -> topology().toString())
+                .anySatisfy(
+                        each -> assertThat(each.toString()).contains("errant-transactions", address(server), message)));
+    }
+
     // ---- self-fencing
 
     @Test

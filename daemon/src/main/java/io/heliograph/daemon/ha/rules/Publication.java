@@ -62,7 +62,7 @@ final class Publication {
         boolean hasLostSemiSync = inherited.requiredAcks() > 0
                 && round.at(master).writable()
                 && !round.at(master).server().isSemiSyncMaster();
-        next = withPossibleDivergence(next)
+        next = withPossibleDivergence(Roles.withHoldersOfReusedGtids(next, round.at(master)))
                 .with(master, Flag.ENABLE_EVENTS)
                 .set(
                         master,

@@ -486,6 +486,7 @@ final class Rebuilding {
         }
         RoleState replaced = AutoRebuild.withoutEvidence(state, server)
                 .withAmbiguousGtids(server, "")
+                .withErrantGtids(server, "")
                 .without(
                         server,
                         Flag.INCOMPLETE,

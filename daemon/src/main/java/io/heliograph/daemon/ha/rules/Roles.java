@@ -161,7 +161,7 @@ public final class Roles {
     // ---- what the log must know
 
     private RoleState nextState() {
-        RoleState next = withHoldersOfLostTransactions();
+        RoleState next = withHoldersOfReusedGtids(withHoldersOfLostTransactions(), at(master));
         for (HostPort server : replicas()) {
             next = withAmbiguousGtids(
                     AutoRebuild.observe(cluster, next, server, at(server).server()), server);
@@ -179,6 +179,9 @@ public final class Roles {
         for (HostPort server : maintainedReplicas()) {
             next = withPurgedFlag(withRejoin(next, server), server);
             next = next.has(server, Flag.REJOIN) ? next : next.without(server, Flag.BELOW_DONOR);
+        }
+        for (HostPort server : servers()) {
+            next = next.withErrantGtids(server, errantGtids(next, server).toString());
         }
         next = semiSync.withMembers(
                 withResolvedAliases(next),
@@ -204,10 +207,46 @@ public final class Roles {
         } else if (hasMasterRestartedReadOnly()) {
             for (HostPort server : servers()) {
                 next = next.set(
-                        server, !server.equals(master) && mayHaveLostTransactions(server), Flag.AHEAD_OF_MASTER);
+                        server, !server.equals(master) && mayHoldLostTransactions(server), Flag.AHEAD_OF_MASTER);
             }
         }
         return next;
+    }
+
+    /**
+     * Flags each server whose {@link RoleState.Server#errantGtids} originated on this master, unless the master has provably kept them. If it has written since
+     * its start, it may have reused their GTIDs already.
+     */
+    static RoleState withHoldersOfReusedGtids(RoleState state, ProbeResult master) {
+        ServerStatus status = master.server();
+        RoleState next = state;
+        for (HostPort holder : master.isReachable() ? state.servers().keySet() : Set.<HostPort>of()) {
+            GtidSet errant = GtidSet.parse(state.of(holder).errantGtids());
+            GtidSet ofMaster = errant.isEmpty() ? errant : errant.of(status.id());
+            if (!ofMaster.isEmpty()) {
+                boolean hasKeptThem = status.hasLogged(ofMaster) && !status.mayHaveWrittenSinceStart();
+                next = (hasKeptThem ? next : next.with(holder, Flag.MAY_HAVE_DIVERGED))
+                        .withErrantGtids(holder, errant.subtract(ofMaster).toString());
+            }
+        }
+        return next;
+    }
+
+    /** The {@link RoleState.Server#errantGtids} of a server. Ambiguous GTIDs have a record of their own, with which a rebuild can save them. */
+    private GtidSet errantGtids(RoleState current, HostPort server) {
+        GtidSet errant = GtidSet.parse(current.of(server).errantGtids());
+        ServerStatus status = at(server).server();
+        if (view.isReachable(server) && current.has(server, Flag.ERRANT) && !current.isOutOfService(server)) {
+            // the transactions of a replica that is connected to another source could change the record in every round
+            GtidSet found =
+                    at(server).isConnected() && !master.equals(at(server).source())
+                            ? GtidSet.NONE
+                            : ErrantTransactions.missingOnMaster(cluster, server, view);
+            errant = errant.union(found.subtract(found.of(status.id())));
+        }
+        errant = errant.subtract(at(master).server().executed())
+                .subtract(GtidSet.parse(current.of(server).ambiguousGtids()));
+        return view.isReachable(server) && !errant.isEmpty() ? errant.intersection(status.allTransactions()) : errant;
     }
 
     private boolean hasMasterRestartedReadOnly() {
@@ -220,7 +259,7 @@ public final class Roles {
     }
 
     /** Whether a replica may have transactions that the restarted master has lost. */
-    private boolean mayHaveLostTransactions(HostPort server) {
+    private boolean mayHoldLostTransactions(HostPort server) {
         ServerStatus status = at(master).server();
         boolean isFlagged = state.has(server, Flag.AHEAD_OF_MASTER);
         if (view.isReachable(server)) {

@@ -325,9 +325,18 @@ class ReportedDefectsTest extends Scenario {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {MARIADB, MYSQL})
+    @CsvSource({
+        MARIADB + ", nothing",
+        MYSQL + ", nothing",
+        MARIADB + ", the holder is down",
+        MYSQL + ", the holder is down",
+        MARIADB + ", the holder is down while all nodes restart",
+        MYSQL + ", the holder is down while all nodes restart",
+        MARIADB + ", the holder is down during a promotion by hand",
+        MYSQL + ", the holder is down during a promotion by hand"
+    })
     void when_a_former_master_that_has_lost_transactions_is_promoted_again_then_their_holder_stays_errant(
-            String version) {
+            String version, String complication) {
         start(Setup.asynchronous(version, 3));
         sim.operator.pause(null, 600_000);
         last.stopReplication();
@@ -342,10 +351,29 @@ class ReportedDefectsTest extends Scenario {
         expectCompletion();
         assertThat(has(db2, RoleState.Flag.ERRANT)).isTrue();
 
-        heliograph("switchover orders --candidate " + db1.address());
+        if (complication.startsWith("the holder is down")) {
+            db2.setApplierBlocked(false);
+            sim.run(10_000);
+            db2.kill();
+            sim.run(3_000);
+        }
+        if (complication.endsWith("all nodes restart")) {
+            sim.nodes.forEach(SimNode::restart);
+            sim.run(10_000);
+        }
+
+        if (complication.endsWith("by hand")) {
+            last.kill();
+            sim.operator.promoteByHand(db1, false);
+        } else {
+            heliograph("switchover orders --candidate " + db1.address());
+        }
         expectMaster(db1);
         sim.run(5_000);
         db2.setApplierBlocked(false);
+        if (!db2.isRunning()) {
+            db2.restart(true);
+        }
         db2.startReplication();
         sim.run(15_000);
 
@@ -353,5 +381,51 @@ class ReportedDefectsTest extends Scenario {
                 .filteredOn(each -> each.kind() == Condition.ERRANT_TRANSACTIONS)
                 .extracting(ActiveCondition::server)
                 .containsExactly(db2.address());
+    }
+
+    @ParameterizedTest
+    @CsvSource({MARIADB + ", true", MYSQL + ", true", MARIADB + ", false", MYSQL + ", false"})
+    void
+            when_a_replaced_master_is_promoted_while_the_holder_of_its_last_transactions_is_down_then_only_a_restore_makes_that_errant(
+                    String version, boolean isRestored) {
+        start(Setup.asynchronous(version, 3));
+        sim.operator.pause(null, 600_000);
+        last.stopReplication();
+        db2.setApplierBlocked(true);
+        SimServer.Backup beforeLoss = db1.backUp();
+        sim.run(500);
+        db1.kill();
+        last.startReplication();
+        sim.run(3_000);
+        heliograph("failover orders --candidate " + last.address() + " --force");
+        expectMaster(last);
+        db2.setApplierBlocked(false);
+        sim.run(30_000);
+        db2.kill();
+        db1.restart(true);
+        sim.run(15_000);
+
+        if (isRestored) {
+            db1.restore(beforeLoss);
+            sim.run(5_000);
+            heliograph("resume orders");
+            heliograph("rejoin orders " + db1.address());
+            sim.run(10_000);
+            heliograph("switchover orders --candidate " + db1.address());
+        } else {
+            last.kill();
+            sim.run(5_000);
+            heliograph("failover orders --candidate " + db1.address() + " --force");
+        }
+        expectMaster(db1);
+        sim.run(5_000);
+        db2.restart(true);
+        db2.startReplication();
+        sim.run(15_000);
+
+        assertThat(sim.status().conditions())
+                .filteredOn(each -> each.kind() == Condition.ERRANT_TRANSACTIONS)
+                .extracting(ActiveCondition::server)
+                .isEqualTo(isRestored ? List.of(db2.address()) : List.of());
     }
 }

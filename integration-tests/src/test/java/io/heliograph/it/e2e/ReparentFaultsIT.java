@@ -87,6 +87,11 @@ class ReparentFaultsIT extends ReparentFixture {
     @Test
     void when_a_replica_is_down_then_repeated_switchovers_succeed() throws Exception {
         databases.server(3).stop();
+        assertThat(switchover(Map.of("candidate", address(2), "dryRun", true))
+                        .orThrow()
+                        .at("/warnings/0")
+                        .asText())
+                .startsWith("the check of " + address(3) + " failed");
         try (WritingApplication application = application()) {
             for (int to : new int[] {2, 1, 2}) {
                 application.awaitWrites(20);

@@ -81,6 +81,20 @@ class SemiSyncScenarioTest extends Scenario {
     }
 
     @Test
+    void when_one_replica_is_stopped_and_one_errant_then_the_condition_of_the_master_begins_with_both() {
+        start(Setup.semiSync(MARIADB, 3));
+
+        db2.stopReplication();
+        last.stopReplication();
+        last.writeAsAdmin(transaction -> {});
+        sim.run(20_000);
+
+        assertThat(sim.status().worst().message())
+                .startsWith("replication has stopped on db2:3306")
+                .contains("errant transactions on db3:3306; db1");
+    }
+
+    @Test
     void when_a_strict_master_waits_for_acks_then_its_condition_begins_with_the_faults_of_the_replicas() {
         start(Setup.semiSync(MARIADB, 3).strict());
 

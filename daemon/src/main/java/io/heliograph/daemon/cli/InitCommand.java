@@ -28,8 +28,6 @@ import picocli.CommandLine.Parameters;
         footer = "heliograph init --group production dc1=10.0.1.5 dc2=10.0.2.5 dc3=10.0.3.5")
 final class InitCommand extends CliCommand {
 
-    private static final String INSTALL = "sudo install -o heliograph -g heliograph -m 0600 %s/* /etc/heliograph/";
-
     /** A generous estimate of the disk space for the files of one node. */
     private static final int BYTES_PER_NODE = 64 * 1024;
 
@@ -130,12 +128,11 @@ final class InitCommand extends CliCommand {
         return file.resolveSibling(".").normalize();
     }
 
-    /** The next commands, each with a comment. */
+    /** The commands that the user runs next. */
     private List<String> next(Path target, List<Node> all, List<Node> created) {
         List<String> next = new ArrayList<>();
         if (created.size() == all.size()) {
-            next.add(copy(target.resolve(all.get(0).id()), all.get(0)) + "   # each directory to its node");
-            next.add(INSTALL.formatted(all.get(0).id()) + "   # on each node");
+            all.forEach(node -> next.add(copy(target, node, ".")));
             next.add("sudo -u heliograph heliograph bootstrap   # on "
                     + all.get(0).id() + ", once");
             next.add("sudo systemctl enable --now heliograph   # on each node");
@@ -143,17 +140,19 @@ final class InitCommand extends CliCommand {
         }
         for (Node node : created) {
             next.add("heliograph member add " + node.id() + " --raft " + node.raft() + " --http " + node.url());
-            next.add(copy(target.resolve(node.id()), node));
-            next.add(INSTALL.formatted(node.id()) + "   # on " + node.id() + ", then start it");
+            next.add(copy(target, node, ".") + "   # then start the node");
         }
         if (renew) {
-            next.add(copy(target.resolve(all.get(0).id()) + "/node.*", all.get(0))
-                    + "   # for each node; then install them in /etc/heliograph");
+            all.stream()
+                    .filter(node -> !created.contains(node))
+                    .forEach(node -> next.add(copy(target, node, "node.pem node.key")));
         }
         return next;
     }
 
-    private static String copy(Object files, Node node) {
-        return "scp -r " + files + " " + node.host() + ":";
+    /** Installs files from the node's directory, and leaves no other copy of its secrets on the host. */
+    private static String copy(Path target, Node node, String files) {
+        return "tar -C " + target.resolve(node.id()) + " -c " + files + " | ssh "
+                + node.raft().host() + " sudo -u heliograph tar -C /etc/heliograph -x";
     }
 }

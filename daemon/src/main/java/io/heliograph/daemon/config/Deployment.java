@@ -87,12 +87,6 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
             return isAddress ? address : new HostPort("0.0.0.0", address.port());
         }
 
-        /** The host as it is written before a colon. */
-        public String host() {
-            String address = raft.toString();
-            return address.substring(0, address.lastIndexOf(':'));
-        }
-
         /** Base URL of the HTTP API. */
         public String url() {
             return "https://" + http;

@@ -61,13 +61,19 @@ class InitCommandTest {
     }
 
     /** Loading checks the certificate, its host, and the token of each node. */
+    private String copy(String node, String host) {
+        return "  tar -C " + directory() + "/" + node + " -c . | ssh " + host
+                + " sudo -u heliograph tar -C /etc/heliograph -x";
+    }
+
     @Test
     void when_a_group_is_created_then_each_node_has_a_valid_and_secure_configuration() throws Exception {
         init("dc1=10.0.1.5", "dc2=db.example.org", "dc3=[fd00::5]:3001,10009")
                 .expectDone(
                         directory() + ": created dc1, dc2, dc3",
-                        "  scp -r " + directory() + "/dc1 10.0.1.5:   # each directory to its node",
-                        "  sudo install -o heliograph -g heliograph -m 0600 dc1/* /etc/heliograph/   # on each node",
+                        copy("dc1", "10.0.1.5"),
+                        copy("dc2", "db.example.org"),
+                        copy("dc3", "fd00::5"),
                         "  sudo -u heliograph heliograph bootstrap   # on dc1, once",
                         "  sudo systemctl enable --now heliograph   # on each node");
 
@@ -133,8 +139,7 @@ class InitCommandTest {
                 .expectDone(
                         directory() + ": created dc3",
                         "  heliograph member add dc3 --raft 10.0.3.5:10008 --http https://10.0.3.5:3000",
-                        "  scp -r " + directory() + "/dc3 10.0.3.5:",
-                        "  sudo install -o heliograph -g heliograph -m 0600 dc3/* /etc/heliograph/   # on dc3, then start it");
+                        copy("dc3", "10.0.3.5") + "   # then start the node");
 
         assertThat(read("dc1/node.pem")).isEqualTo(certificate);
         assertThat(read("dc1/heliograph.yaml")).isEqualTo(configuration);

@@ -10,7 +10,7 @@ public final class Advice {
 
     private Advice() {}
 
-    /** For a server without a source that can rejoin. */
+    /** For a server that does not replicate, and can rejoin. */
     public static String rejoin(String alias, HostPort server) {
         return "rejoin it, after giving it a new server_id if it is a MySQL server from a backup; or remove it with "
                 + Commands.configure(alias, "--remove-server " + server);

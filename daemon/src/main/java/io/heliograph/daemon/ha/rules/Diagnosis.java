@@ -239,10 +239,7 @@ public record Diagnosis(
         if (isUnfilled(cluster, server, view)) {
             return shown(verdict, Advice.fill(alias, server), command(cluster, condition, server, view, millis));
         }
-        boolean isDetached = (condition == Condition.REPLICATION_STOPPED || condition == Condition.ERRANT_TRANSACTIONS)
-                && view.isReachable(server)
-                && view.get(server).source() == null;
-        if (isDetached
+        if (mayNeedOnlyRejoin(cluster, condition, server, view)
                 && !cluster.roles().has(server, Flag.NEEDS_PURGED)
                 && cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL
                 && RejoinCheck.blocker(cluster, view, server).isEmpty()) {
@@ -266,6 +263,21 @@ public record Diagnosis(
             advice += ConditionText.NEEDS_REPLACEMENT;
         }
         return shown(verdict, advice, command(cluster, condition, server, view, millis));
+    }
+
+    /** Whether a server has no source, or was left behind because of errant transactions that the master has got since. */
+    private static boolean mayNeedOnlyRejoin(
+            RegisteredCluster cluster, Condition condition, HostPort server, ClusterView view) {
+        if (!view.isReachable(server)) {
+            return false;
+        } else if (view.get(server).source() == null) {
+            return condition == Condition.REPLICATION_STOPPED || condition == Condition.ERRANT_TRANSACTIONS;
+        }
+        // unlike the view, the Raft log knows the errant transactions in its relay log
+        return condition == Condition.ERRANT_TRANSACTIONS
+                && cluster.roles().has(server, Flag.ERRANT)
+                && !cluster.roles().has(server, Flag.MAY_HAVE_DIVERGED)
+                && cluster.roles().of(server).errantGtids().isEmpty();
     }
 
     /** Whether a server is new beside a master that has data. It must not be published, and a rejoin would replay the master's whole history. */
@@ -338,7 +350,7 @@ public record Diagnosis(
                 : Commands.disableSemiSync(master, status);
     }
 
-    /** For a server without a source whose GTID set allows it to rejoin. */
+    /** For a server that does not replicate, and whose GTID set allows it to rejoin. */
     private static ActiveCondition explainRejoin(
             RegisteredCluster cluster, Verdict verdict, HostPort server, ClusterView view) {
         Map<HostPort, ServerStatus> statuses = view.reachable().stream()

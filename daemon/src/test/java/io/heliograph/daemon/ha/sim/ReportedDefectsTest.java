@@ -428,4 +428,45 @@ class ReportedDefectsTest extends Scenario {
                 .extracting(ActiveCondition::server)
                 .isEqualTo(isRestored ? List.of(db2.address()) : List.of());
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_later_master_has_the_errant_transactions_of_a_replica_then_the_advice_changes_from_rebuild_to_rejoin(
+            String version) {
+        start(Setup.asynchronous(version, 4));
+        SimServer db3 = sim.servers.all().get(2);
+        sim.operator.pause(null, 600_000);
+        last.stopReplication();
+        db2.setApplierBlocked(true);
+        db3.setApplierBlocked(true);
+        sim.run(500);
+        db1.kill();
+        last.startReplication();
+        sim.run(3_000);
+        heliograph("failover orders --candidate " + last.address() + " --force");
+        expectMaster(last);
+        db2.setApplierBlocked(false);
+        sim.run(30_000);
+        assertThat(conditionOf(db3).message()).contains("heliograph rebuild orders db3:3306");
+
+        db3.setApplierBlocked(false);
+        last.kill();
+        sim.run(5_000);
+        heliograph("failover orders --candidate " + db2.address() + " --force");
+        expectMaster(db2);
+        heliograph("resume orders");
+        sim.run(30_000);
+        assertThat(conditionOf(db3).command()).isEqualTo("heliograph rejoin orders db3:3306");
+
+        heliograph("rejoin orders db3:3306");
+        sim.run(5_000);
+        assertThat(db3.replicatesFrom(db2)).isTrue();
+    }
+
+    private ActiveCondition conditionOf(SimServer server) {
+        return sim.status().conditions().stream()
+                .filter(each -> server.address().equals(each.server()))
+                .findFirst()
+                .orElseThrow();
+    }
 }

@@ -277,7 +277,8 @@ public record Diagnosis(
         return condition == Condition.ERRANT_TRANSACTIONS
                 && cluster.roles().has(server, Flag.ERRANT)
                 && !cluster.roles().has(server, Flag.MAY_HAVE_DIVERGED)
-                && cluster.roles().of(server).errantGtids().isEmpty();
+                && cluster.roles().of(server).errantGtids().isEmpty()
+                && cluster.roles().of(server).ambiguousGtids().isEmpty();
     }
 
     /** Whether a server is new beside a master that has data. It must not be published, and a rejoin would replay the master's whole history. */

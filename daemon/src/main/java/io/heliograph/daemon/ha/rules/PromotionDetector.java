@@ -323,14 +323,15 @@ public final class PromotionDetector {
     }
 
     /**
-     * Whether a server received these transactions through replication. A detached copy reuses the same sequence
-     * numbers for its own transactions, so its executed set alone proves nothing.
+     * Whether a server received these transactions through replication. A detached copy reuses the sequence numbers
+     * of its id for its own transactions, so for those its executed set alone proves nothing.
      */
     private static boolean hasReplicated(ProbeResult server, GtidSet required) {
         GtidSet received = server.history().received().executed();
         return !required.isEmpty() // MySQL without GTIDs proves nothing
                 && server.server().executed().contains(required)
-                && (received.isEmpty() || received.contains(required));
+                && (received.isEmpty()
+                        || received.contains(required.of(server.server().id())));
     }
 
     /** Why a reported promotion of this server is rejected; null if it is accepted. */

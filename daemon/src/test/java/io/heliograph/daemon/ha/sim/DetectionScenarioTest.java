@@ -379,6 +379,32 @@ class DetectionScenarioTest extends OtherToolsScenario {
         expectPublished(db(2));
     }
 
+    /** No probe has seen the replica receive the master's last transactions, but it cannot have written them itself. */
+    @ParameterizedTest
+    @ValueSource(strings = {MYSQL, MARIADB})
+    void when_both_servers_of_a_pair_restart_after_an_unseen_promotion_then_the_source_of_the_old_master_is_published(
+            String version) {
+        start(cluster(version, 2));
+        await(62);
+        Runnable reveal = tools.hide(db(2));
+        await(5);
+        db(1).beginReadOnly();
+        await(5);
+        db(1).kill();
+        tools.promote(db(2));
+        await(5);
+        db(2).kill();
+        tools.restart(db(2));
+        db(1).restart(true);
+        await(5);
+        reveal.run();
+        await(5);
+        assertThat(sim.master()).isEqualTo(db(1));
+
+        tools.attach(db(1), db(2));
+        expectPublished(db(2));
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {MYSQL, MARIADB, POSTGRESQL})
     void when_both_servers_of_a_pair_restart_and_the_replica_is_promoted_then_it_is_published(String version) {

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.sim;
 
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
@@ -81,18 +82,22 @@ final class Warnings {
             errors.add("the master waits for no ACK, and the cluster is said to be protected");
         }
         for (SimServer server : sim.servers.all()) {
-            if (server != master && needsCondition(server) && !hasCondition(status, server)) {
+            if (server != master && needsCondition(server, status) && !hasCondition(status, server)) {
                 errors.add(server + " is down, writable, or has another server's id, but has no condition");
             }
         }
         return errors;
     }
 
-    private boolean needsCondition(SimServer server) {
+    private boolean needsCondition(SimServer server, ClusterStatus status) {
         if (server.isRunning() && server.isWritable()) {
             return true;
         }
+        // a twin that is shown to need a rebuild does not count: it must not disqualify a candidate, or the donor whose
+        // id it has copied
         boolean hasTwin = sim.servers.all().stream()
+                .filter(other -> !(sim.cluster().roles().has(other.address(), RoleState.Flag.INCOMPLETE)
+                        && hasCondition(status, other)))
                 .anyMatch(other ->
                         other != server && other.isRunning() && other.id().equals(server.id()));
         return (hasTwin || !server.isRunning())

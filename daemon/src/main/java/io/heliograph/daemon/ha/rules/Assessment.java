@@ -119,7 +119,7 @@ public record Assessment(
     public boolean mayRepromoteMaster() {
         ProbeResult master = at(master());
         boolean isSelfFenced = SelfFence.hasFenced(master)
-                && !cluster.isReparenting()
+                && !cluster.isChangingMaster()
                 && !cluster.isInMaintenance(master(), millis)
                 && view.results().noneMatch(ProbeResult::writable);
         boolean hasRestarted = Replicas.known(cluster, master())

@@ -587,6 +587,21 @@ class SelfFencingScenarioTest extends Scenario {
         expectDemotion();
     }
 
+    @Test
+    void when_the_master_is_fenced_again_while_post_promote_hangs_then_the_leader_undoes_that_at_once() {
+        start(cluster().hook(Hook.POST_PROMOTE, SimHooks.Behaviour.HANGS), 1);
+
+        for (int fence = 0; fence < 2; fence++) {
+            // as a node without a quorum does, while the leader still reaches the master
+            db1.setSign(Sign.SELF_FENCED);
+            db1.beginReadOnly();
+            sim.run(100);
+            sim.expect("db1 is writable", 5_000, db1::isWritable);
+            sim.run(1_000);
+            assertThat(sim.cluster().isReparenting()).isTrue();
+        }
+    }
+
     private void selfFenceAndLoseThatNode() {
         start(cluster(), 1);
         demoteWithoutMajority();

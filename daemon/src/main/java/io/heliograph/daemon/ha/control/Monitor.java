@@ -450,9 +450,11 @@ final class Monitor {
         } else if (view == null) {
             progress.masterDead.observe(round, false);
             progress.isOutdated |= progress.hasProposal();
+            boolean awaitsFirstProbes =
+                    revisionMillis < MAX_SETTLING.toMillis() && isMonitoredByMajority(cluster, round.value());
             // the report of a busy node can be late once; an overloaded node has the condition instead of each cluster
             progress.set(
-                    progress.hadQuorum || probes.isOverloaded()
+                    progress.hadQuorum || awaitsFirstProbes || context.isAnyNodeOverloaded()
                             ? progress.diagnosis.withoutProposal()
                             : Diagnosis.of(cluster, Condition.NO_MONITORING_QUORUM));
         } else if (context.state().isBlank(cluster)
@@ -460,13 +462,38 @@ final class Monitor {
                 && isUnprobed(cluster.master().address(), view)) {
             return; // blanking the keys has discarded the probes, but has not ended the condition
         } else {
-            isMasterDead = decide(progress, round.with(view)).condition() == Condition.DEAD_MASTER;
+            boolean areProbesLate = hasLateProbes(view, reports, freshMillis);
+            isMasterDead = decide(progress, round.with(view), areProbesLate).condition() == Condition.DEAD_MASTER;
         }
         progress.hadQuorum = view != null;
         Duration silence = isMasterDead && view != null
                 ? new Witnesses(cluster, view).silence().orElse(null)
                 : null;
         listener.onRound(cluster.alias(), round, isMasterDead, silence);
+    }
+
+    /** Whether a majority of the nodes knows the cluster and has a login for it, even if they have no probe result yet. */
+    private boolean isMonitoredByMajority(RegisteredCluster cluster, List<Report> reports) {
+        Monitoring.Kind kind = cluster.monitoring().orElseThrow().kind();
+        long monitoring = reports.stream()
+                .filter(report ->
+                        report.kinds().contains(kind) && report.clusters().containsKey(cluster.alias()))
+                .count();
+        return 2 * monitoring > context.voters();
+    }
+
+    /**
+     * Whether the state of a server is unknown because its probes have not completed, as opposed to a name that does not resolve. If that lasts, the
+     * nodes report an {@link Overload}.
+     */
+    private boolean hasLateProbes(ClusterView view, List<Map<HostPort, ProbeResult>> reports, long freshMillis) {
+        return view.servers().keySet().stream()
+                .filter(server -> isUnprobed(server, view))
+                .map(server -> reports.stream()
+                        .flatMap(report -> Stream.ofNullable(report.get(server)))
+                        .filter(result -> result.ageMillis() <= freshMillis)
+                        .count())
+                .anyMatch(fresh -> 2 * fresh <= context.voters());
     }
 
     private static boolean isUnprobed(HostPort server, ClusterView view) {
@@ -488,7 +515,7 @@ final class Monitor {
     }
 
     /** Diagnoses a cluster and, on the leader, commits what follows from that. */
-    private Verdict decide(Progress progress, Sample<ClusterView> round) {
+    private Verdict decide(Progress progress, Sample<ClusterView> round, boolean areProbesLate) {
         RegisteredCluster cluster = progress.cluster;
         ClusterView view = round.value();
         Map<HostPort, ServerStatus> before = Membership.knownFromLog(cluster);
@@ -500,7 +527,7 @@ final class Monitor {
                 .filter(server -> before.containsKey(server) && !cluster.roles().has(server, RoleState.Flag.ERRANT))
                 .forEach(server -> known.putIfAbsent(server, Objects.requireNonNull(before.get(server))));
         cluster.roles().restartingWithCopy().forEach(known::remove);
-        Verdict verdict = diagnose(progress, before, known, view);
+        Verdict verdict = diagnose(progress, before, known, view, areProbesLate);
         progress.set(Diagnosis.of(
                 cluster,
                 verdict,
@@ -516,12 +543,14 @@ final class Monitor {
     /**
      * @param before the members in the Raft log
      * @param known the members now
+     * @param areProbesLate see {@link #hasLateProbes}
      */
     private Verdict diagnose(
             Progress progress,
             Map<HostPort, ServerStatus> before,
             Map<HostPort, ServerStatus> known,
-            ClusterView view) {
+            ClusterView view,
+            boolean areProbesLate) {
         RegisteredCluster cluster = progress.cluster;
         HostPort master = cluster.master().address();
 
@@ -564,13 +593,13 @@ final class Monitor {
         if (isProbed || verdict.newMaster().isPresent() || !NEEDS_ALL_SERVERS.contains(verdict.condition())) {
             return verdict;
         }
-        if (context.isAnyNodeOverloaded()
-                && view.results().noneMatch(each -> each.state() == ProbeResult.State.FAILED)) {
-            // that node has the condition, instead of each cluster
-            boolean wasCritical = progress.diagnosis.verdict().condition().severity() == Severity.CRITICAL;
-            return wasCritical ? verdict : HEALTHY;
+        Condition last = progress.diagnosis.verdict().condition();
+        boolean isNew = verdict.condition() != last;
+        if (areProbesLate && view.results().noneMatch(each -> each.state() == ProbeResult.State.FAILED)) {
+            // a missing result neither begins a condition nor ends one
+            boolean isStillCritical = last.severity() == Severity.CRITICAL && !view.isReachable(master);
+            return isNew && !isStillCritical ? HEALTHY : verdict;
         }
-        boolean isNew = verdict.condition() != progress.diagnosis.verdict().condition();
         return isNew && context.isWithin(MAX_SETTLING, incompleteSince) ? HEALTHY : verdict;
     }
 

@@ -451,10 +451,6 @@ final class ProbeScheduler implements ClusterController.Probes {
         }
     }
 
-    boolean isOverloaded() {
-        return overload.holds();
-    }
-
     @Override
     public boolean probeSoon(String alias) {
         Cluster cluster = clusters.get(alias);

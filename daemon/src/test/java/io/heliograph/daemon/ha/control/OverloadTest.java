@@ -5,22 +5,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.sim.SimServer;
 import io.heliograph.daemon.ha.sim.SimServers;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A busy node probes masters first, so the results of the replicas are the first to expire. All nodes see what the leader sees. */
+/** A busy node probes masters first, so the results of the replicas are the first to expire. Unless a test says otherwise, all nodes see what the leader sees. */
 class OverloadTest {
 
     private static final HostPort MASTER = new HostPort("db1", 3306);
@@ -33,8 +37,11 @@ class OverloadTest {
     /** Returns null to leave the probe in flight. */
     private Function<HostPort, @Nullable Outcome<ServerStatus>> probeOfReplica = this::probe;
 
+    /** What the other two nodes report, given this node's report. */
+    private UnaryOperator<Report> ofFollowers = UnaryOperator.identity();
+
     @BeforeEach
-    void monitorHealthyCluster() {
+    void startServers() {
         SERVERS.forEach(address -> servers.add(address, SimServer.NEWER_MYSQL));
         servers.replicateFrom(servers.get(MASTER), 1);
         node.environment = call -> call instanceof Call.Probe probe
@@ -42,6 +49,9 @@ class OverloadTest {
                 : null;
         node.setLeader(true);
         node.add("orders", Monitoring.Kind.MYSQL, SERVERS);
+    }
+
+    private void runHealthy() {
         runFor(Duration.ofSeconds(15));
         assertThat(shown).isEmpty();
     }
@@ -57,7 +67,7 @@ class OverloadTest {
             for (var start : node.pending(Call.AskPeers.class)) {
                 Report own = node.ask(
                         new Query.OwnReport(((Call.AskPeers) start.value().call()).aliases()));
-                node.complete(start, Collections.nCopies(3, own));
+                node.complete(start, List.of(own, ofFollowers.apply(own), ofFollowers.apply(own)));
             }
             node.status("orders").ifPresent(status -> status.conditions().forEach(each -> shown.add(each.kind())));
         }
@@ -69,6 +79,7 @@ class OverloadTest {
 
     @Test
     void when_only_the_probes_of_replicas_are_late_then_the_node_has_a_condition_and_the_cluster_has_none() {
+        runHealthy();
         probeOfReplica = server -> null;
 
         runFor(Duration.ofMinutes(5));
@@ -78,7 +89,63 @@ class OverloadTest {
     }
 
     @Test
+    void when_the_first_probes_of_replicas_are_late_then_the_cluster_has_no_condition_even_before_the_node_has() {
+        probeOfReplica = server -> null;
+
+        runFor(Duration.ofSeconds(30));
+
+        assertThat(shown).isEmpty();
+        assertThat(isOverloaded()).isTrue();
+    }
+
+    @Test
+    void when_the_first_probes_of_the_other_nodes_are_late_then_the_cluster_has_no_condition() {
+        ofFollowers = own -> withoutResults(own, false);
+        runFor(Duration.ofSeconds(9));
+
+        ofFollowers = own -> withoutResults(own, true);
+        runFor(Duration.ofSeconds(30));
+
+        assertThat(shown).isEmpty();
+    }
+
+    @Test
+    void when_the_probes_of_dead_replicas_become_late_then_their_conditions_stay() {
+        runHealthy();
+        probeOfReplica = server -> Outcome.failed(Outcome.State.REFUSED, "connection refused");
+        runFor(Duration.ofSeconds(15));
+        List<ActiveCondition> before = node.status("orders").orElseThrow().conditions();
+        assertThat(shown).contains(Condition.NO_REPLICA);
+
+        probeOfReplica = server -> null;
+        runFor(Duration.ofMinutes(5));
+
+        assertThat(isOverloaded()).isTrue();
+        assertThat(node.status("orders").orElseThrow().conditions()).isEqualTo(before);
+    }
+
+    private static Report withoutResults(Report report, boolean isOverloaded) {
+        Map<String, Map<HostPort, ProbeResult>> empty = new HashMap<>(report.clusters());
+        empty.replaceAll((alias, results) -> Map.of());
+        return new Report(
+                report.kinds(),
+                report.clusters().keySet(),
+                report.changed(),
+                report.named(),
+                empty,
+                report.deadMasters(),
+                report.hooks(),
+                report.unreachable(),
+                report.node(),
+                report.followers(),
+                report.dataCentre(),
+                report.hasLeader(),
+                isOverloaded);
+    }
+
+    @Test
     void when_the_names_of_the_replicas_do_not_resolve_then_the_cluster_has_a_condition_and_the_node_has_none() {
+        runHealthy();
         probeOfReplica = server -> Outcome.failed(Outcome.State.NOT_SENT, "unknown host");
 
         runFor(Duration.ofSeconds(25));

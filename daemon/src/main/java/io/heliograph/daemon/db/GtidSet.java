@@ -131,6 +131,15 @@ public final class GtidSet {
         return new GtidSet(rest, null);
     }
 
+    /** Removes each MariaDB origin whose last sequence number is not above that of any origin of {@code history} in the same domain. */
+    GtidSet afterStartOf(GtidSet history) {
+        Map<String, Long> starts = new HashMap<>();
+        history.origins().forEach((origin, intervals) -> starts.merge(domainOf(origin), last(intervals), Math::min));
+        Map<String, List<long[]>> rest = new HashMap<>(origins());
+        rest.entrySet().removeIf(each -> last(each.getValue()) <= starts.getOrDefault(domainOf(each.getKey()), 0L));
+        return new GtidSet(rest, null);
+    }
+
     /** MariaDB's origins share the sequence numbers of their domain. Leaves each only those after the preceding origin, and after {@code common}. */
     GtidSet inSequenceAfter(GtidSet common) {
         Map<String, Long> reached = common.lastByDomain();

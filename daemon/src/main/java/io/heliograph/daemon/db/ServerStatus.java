@@ -292,6 +292,16 @@ public record ServerStatus(
         return everOriginated().isEmpty() ? missing.notBefore(position) : missing;
     }
 
+    /**
+     * Those of the given transactions that this MariaDB server does not list, although its {@link #history} reaches back before them. Empty for
+     * MySQL. A replica that was restored from a backup lists nothing before the backup's position; a server that has never replicated lists everything.
+     */
+    public GtidSet missingFromHistory(GtidSet transactions) {
+        GtidSet missing = history.isEmpty() ? GtidSet.NONE : transactions.subtract(executed());
+        boolean hasReplicated = !missing.isEmpty() && !history.of(id).contains(history);
+        return hasReplicated ? missing.afterStartOf(history) : missing;
+    }
+
     /** Whether it has yet to apply any of the transactions that another server has purged, and so cannot replicate from that one. */
     public boolean needsAnyOf(GtidSet purged) {
         return !flavor().canResume(this, purged);

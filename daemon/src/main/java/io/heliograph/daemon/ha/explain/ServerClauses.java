@@ -120,8 +120,8 @@ public final class ServerClauses {
     }
 
     public static String suspectedErrant(GtidSet suspected) {
-        return "may have errant transactions, which no other server has: " + suspected
-                + " (or it was the master before the others were rebuilt)";
+        return "may have errant transactions, which the master does not list: " + suspected
+                + " (or they are older than a backup that the master was restored from)";
     }
 
     public static String writesBlocked(ServerStatus.@Nullable BlockedWrites blocked) {

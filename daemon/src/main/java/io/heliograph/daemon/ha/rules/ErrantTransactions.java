@@ -100,12 +100,15 @@ public final class ErrantTransactions {
         return errant;
     }
 
-    /** As {@link ProbeResult#errant}, including the MariaDB transactions that later ones of the master have superseded in the position. */
+    /**
+     * As {@link ProbeResult#errant}, including the MariaDB transactions that later ones of the master have superseded in the position. Those that
+     * an unrelated replica has too pass for a former master's, unless the master's history rules that out.
+     */
     static GtidSet suspected(HostPort server, RegisteredCluster cluster, ClusterView view) {
         if (cluster.monitoring().orElseThrow().kind() != Monitoring.Kind.MYSQL) {
             return GtidSet.NONE; // a PostgreSQL standby writes no WAL of its own, but has the id of its primary
         }
-        GtidSet unique = GtidSet.NONE;
+        GtidSet errant = GtidSet.NONE;
         for (HostPort origin : withOrigins(server, cluster, view)) {
             GtidSet own = view.actual(origin).server().everOriginated();
             for (HostPort other : view.servers().keySet()) {
@@ -113,11 +116,18 @@ public final class ErrantTransactions {
                         ? own
                         : own.subtract(view.get(other).server().retrieved());
             }
-            unique = unique.union(own);
+            errant = errant.union(own);
         }
-        return unique.isEmpty()
-                ? unique
-                : unique.subtract(unique.subtract(view.get(server).server().retrieved()));
+        ServerStatus master = view.get(cluster.master().address()).server();
+        if (master.isWritable() && master.sources().isEmpty()) {
+            for (HostPort origin : view.reachable()) {
+                errant = errant.union(
+                        master.missingFromHistory(view.get(origin).server().everOriginated()));
+            }
+        }
+        return errant.isEmpty()
+                ? errant
+                : errant.intersection(view.get(server).server().retrieved());
     }
 
     /** A replica, and the other replicas that it may have its transactions from: its sources, and the donors of their last rebuilds. */

@@ -54,7 +54,7 @@ final class RandomHistory {
         sim.rebuilds.copyMillis = List.of(500, 3_000, 12_000).get(rebuilds.nextInt(3));
         faults = new Faults(sim, random.split());
         liveness = new Liveness(sim);
-        sim.every(Warnings.CHECK_MILLIS, sim.warnings::check);
+        sim.every(Warnings.CHECK_MILLIS, new Warnings(sim)::check);
     }
 
     Simulation simulation() {

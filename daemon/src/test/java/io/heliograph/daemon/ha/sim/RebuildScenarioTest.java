@@ -232,6 +232,34 @@ class RebuildScenarioTest extends Scenario {
         expectHealth();
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_a_restored_group_has_forgotten_the_rebuild_that_copied_an_errant_transaction_then_both_servers_show_it(
+            boolean hasMasterReplicated) {
+        start(three(MARIADB));
+        if (hasMasterReplicated) {
+            for (SimServer next : List.of(last, db1)) {
+                heliograph("switchover orders --candidate " + next.address());
+                expectMaster(next);
+                expectHealth();
+            }
+        }
+        byte[] backup = sim.log.backup();
+        sim.rebuilds.copyMillis = 8_000;
+        heliograph("rebuild orders db3:3306 --donor db2:3306");
+        expectErasure(last);
+        db2.writeAsAdmin(transaction -> {});
+        expect(last, Phase.COMPLETED);
+
+        sim.operator.restore(backup);
+        sim.run(20_000);
+
+        assertThat(sim.status().conditions())
+                .filteredOn(each -> each.kind() == Condition.ERRANT_TRANSACTIONS)
+                .extracting(each -> each.server())
+                .containsExactlyInAnyOrder(db2.address(), last.address());
+    }
+
     @Test
     void when_a_restored_group_takes_the_master_for_incomplete_then_it_says_so_and_an_acknowledgement_publishes_it() {
         start(three(MYSQL));

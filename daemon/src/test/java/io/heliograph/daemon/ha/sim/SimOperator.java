@@ -29,12 +29,10 @@ import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -61,9 +59,6 @@ final class SimOperator {
 
     /** Whether the operator has taken over the servers, so that Heliograph does not promise to repoint them. */
     boolean mustTidy;
-
-    /** Servers that the status has shown as errant, and whose transactions a rebuild had copied when the operator restored the group. */
-    private final Set<SimServer> forgottenAsErrant = new HashSet<>();
 
     /** Why the last switchover or failover was refused. */
     List<Blocker> refusal = List.of();
@@ -217,20 +212,7 @@ final class SimOperator {
     void restore(byte[] backup) {
         sim.trace("the operator restores the group");
         mustTidy = true;
-        sim.servers.all().forEach(this::forgetErrantCopy);
         sim.log.restore(backup);
-    }
-
-    /** On MariaDB, only the record of a rebuild tells errant transactions on two replicas from those of a former master. */
-    private void forgetErrantCopy(SimServer copy) {
-        Rebuild rebuild = sim.cluster().roles().of(copy.address()).rebuild();
-        if (rebuild == null || !copy.isMariaDb() || !copy.hasMoreThan(sim.master())) {
-            return;
-        }
-        SimServer donor = sim.servers.get(rebuild.plan().donor());
-        if (donor.hasMoreThan(sim.master()) && sim.warnings.hasShownAsErrant(donor)) {
-            forgottenAsErrant.addAll(List.of(copy, donor));
-        }
     }
 
     // ---- command lines
@@ -496,8 +478,7 @@ final class SimOperator {
                         || (source != null
                                 && !source.replicatesFrom(sim.master())
                                 && Warnings.hasCondition(sim.status(), source))
-                        || sim.safety.hasReusedGtids()
-                        || (forgottenAsErrant.contains(server) && server.hasMoreThan(sim.master())),
+                        || sim.safety.hasReusedGtids(),
                 "L3: " + server + " needs the operator, but has no condition: " + sim.status());
     }
 
@@ -509,7 +490,7 @@ final class SimOperator {
     /** Discards errant transactions only after the product has said that it cannot save them. Returns false if the operator must copy the data. */
     private boolean startRebuild(SimServer server) {
         // after writes under a duplicate id, a replica can have the master's GTIDs and other data
-        boolean areReplicasDoubtful = (sim.safety.hasReusedGtids() || !forgottenAsErrant.isEmpty())
+        boolean areReplicasDoubtful = sim.safety.hasReusedGtids()
                 && sim.servers.all().stream().anyMatch(each -> each != server && each.hasMoreThan(sim.master()));
         String command = "heliograph rebuild " + ALIAS + " " + server.address()
                 + (areReplicasDoubtful ? " --donor " + sim.master().address() : "");

@@ -75,7 +75,6 @@ final class Simulation {
     final Safety safety = new Safety(this);
     final SimRebuilds rebuilds = new SimRebuilds(this);
     final Erasures erasures = new Erasures(this);
-    final Warnings warnings = new Warnings(this);
     final SimOperator operator = new SimOperator(this);
     final List<SimNode> nodes = new ArrayList<>();
 

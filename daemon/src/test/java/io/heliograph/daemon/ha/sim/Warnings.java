@@ -5,10 +5,8 @@ import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
-import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -30,7 +28,6 @@ final class Warnings {
 
     private final Simulation sim;
     private final Map<String, Long> wrongSince = new HashMap<>();
-    private final Set<HostPort> shownAsErrant = new HashSet<>();
 
     Warnings(Simulation sim) {
         this.sim = sim;
@@ -43,11 +40,6 @@ final class Warnings {
             sim.check(
                     sim.now() - wrongSince.computeIfAbsent(error, unused -> sim.now()) < STALE_MILLIS, "L2: " + error);
         }
-    }
-
-    /** Whether a check has ever seen the condition {@code errant-transactions} for this server. */
-    boolean hasShownAsErrant(SimServer server) {
-        return shownAsErrant.contains(server.address());
     }
 
     private boolean isObservable() {
@@ -68,9 +60,6 @@ final class Warnings {
     private List<String> errors(ClusterStatus status) {
         List<String> errors = new ArrayList<>();
         for (ActiveCondition condition : status.conditions()) {
-            if (condition.kind() == Condition.ERRANT_TRANSACTIONS) {
-                shownAsErrant.add(condition.server());
-            }
             sim.operator.dryRun(condition.command()).stream()
                     .findFirst()
                     .ifPresent(blocker -> errors.add(condition.kind().text() + " offers " + condition.command()

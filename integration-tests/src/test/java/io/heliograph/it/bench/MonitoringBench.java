@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -29,7 +30,7 @@ final class MonitoringBench implements AutoCloseable {
     private static final int SOME_CLUSTERS_FAILED = 5;
     private static final int MAX_APPLY_RUNS = 5;
 
-    private static final Pattern CONDITION = Pattern.compile("Condition of (o\\d+) is (?!none)");
+    private static final Pattern CONDITION = Pattern.compile("Condition of (o\\d+) is (?!none)([a-z-]+): .*");
 
     private final Report report;
     private final int count;
@@ -100,12 +101,16 @@ final class MonitoringBench implements AutoCloseable {
                 report, bench.leader(), "CPU of a leader that monitors " + count + " clusters of three servers");
         List<String> logs =
                 bench.group.nodes().stream().map(HeliographNode::log).toList();
-        long clusters = logs.stream()
-                .flatMap(log -> CONDITION.matcher(log).results())
-                .map(found -> found.group(1))
-                .distinct()
-                .count();
+        List<MatchResult> conditions =
+                logs.stream().flatMap(log -> CONDITION.matcher(log).results()).toList();
+        long clusters =
+                conditions.stream().map(found -> found.group(1)).distinct().count();
         report.add("… clusters for which any node has shown a condition", Long.toString(clusters));
+        conditions.stream()
+                .collect(Collectors.groupingBy(found -> found.group(2)))
+                .values()
+                .forEach(ofKind ->
+                        progress(ofKind.size() + " like this: " + ofKind.get(0).group()));
         report.add(
                 "… nodes that have reported an overload",
                 Long.toString(logs.stream()

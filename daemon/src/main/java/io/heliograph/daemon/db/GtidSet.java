@@ -131,13 +131,13 @@ public final class GtidSet {
         return new GtidSet(rest, null);
     }
 
-    /** Removes each MariaDB origin whose last sequence number is not above that of any origin of {@code history} in the same domain. */
-    GtidSet afterStartOf(GtidSet history) {
-        Map<String, Long> starts = new HashMap<>();
-        history.origins().forEach((origin, intervals) -> starts.merge(domainOf(origin), last(intervals), Math::min));
-        Map<String, List<long[]>> rest = new HashMap<>(origins());
-        rest.entrySet().removeIf(each -> last(each.getValue()) <= starts.getOrDefault(domainOf(each.getKey()), 0L));
-        return new GtidSet(rest, null);
+    /** Keeps the MariaDB transactions whose sequence numbers follow the oldest entry that {@code history} has for their domain; all if it has none. */
+    GtidSet afterOldestOf(GtidSet history) {
+        Map<String, Long> oldest = new HashMap<>();
+        history.origins().forEach((origin, intervals) -> oldest.merge(domainOf(origin), last(intervals), Math::min));
+        Map<String, Long> earlier = new HashMap<>();
+        origins().keySet().forEach(origin -> earlier.put(origin, oldest.getOrDefault(domainOf(origin), 0L)));
+        return subtract(upTo(earlier));
     }
 
     /** MariaDB's origins share the sequence numbers of their domain. Leaves each only those after the preceding origin, and after {@code common}. */

@@ -294,12 +294,12 @@ public record ServerStatus(
 
     /**
      * Those of the given transactions that this MariaDB server does not list, although its {@link #history} reaches back before them. Empty for
-     * MySQL. A replica that was restored from a backup lists nothing before the backup's position; a server that has never replicated lists everything.
+     * MySQL. A replica that was restored from a backup lists nothing before the backup's position, so the history counts from its oldest entry
+     * of another origin. Without one, it counts as complete.
      */
     public GtidSet missingFromHistory(GtidSet transactions) {
         GtidSet missing = history.isEmpty() ? GtidSet.NONE : transactions.subtract(executed());
-        boolean hasReplicated = !missing.isEmpty() && !history.of(id).contains(history);
-        return hasReplicated ? missing.afterStartOf(history) : missing;
+        return missing.isEmpty() ? missing : missing.afterOldestOf(history.subtract(history.of(id)));
     }
 
     /** Whether it has yet to apply any of the transactions that another server has purged, and so cannot replicate from that one. */

@@ -397,12 +397,11 @@ final class Monitor {
 
     /** Records which clusters to probe and to compare, and how often. */
     private void noteChanges(List<Report> reports) {
-        Map<Monitoring.Kind, Integer> logins = new EnumMap<>(Monitoring.Kind.class);
+        Set<Monitoring.Kind> monitored = kindsOfMajority(reports);
         Set<String> different = new HashSet<>();
         Set<String> changed = new HashSet<>();
         Map<String, Set<HostPort>> reported = new HashMap<>();
         for (Report report : reports) {
-            report.kinds().forEach(kind -> logins.merge(kind, 1, Integer::sum));
             different.addAll(report.differences());
             changed.addAll(report.changed());
             report.named().forEach((alias, server) -> {
@@ -413,7 +412,7 @@ final class Monitor {
         changed.forEach(probes::expedite);
         clusters.forEach((alias, progress) -> {
             Monitoring.Kind kind = progress.cluster.monitoring().orElseThrow().kind();
-            boolean isDifferent = 2 * logins.getOrDefault(kind, 0) <= context.voters() || different.contains(alias);
+            boolean isDifferent = !monitored.contains(kind) || different.contains(alias);
             if (isDifferent != progress.isDifferent) {
                 progress.comparedAt = context.moment().plus(WARNING_INTERVAL.negated()); // a condition may have ended
             }
@@ -450,11 +449,12 @@ final class Monitor {
         } else if (view == null) {
             progress.masterDead.observe(round, false);
             progress.isOutdated |= progress.hasProposal();
-            boolean awaitsFirstProbes =
-                    revisionMillis < MAX_SETTLING.toMillis() && isMonitoredByMajority(cluster, round.value());
+            boolean awaitsProbes = kindsOfMajority(round.value())
+                            .contains(cluster.monitoring().orElseThrow().kind())
+                    && (revisionMillis < MAX_SETTLING.toMillis() || context.isAnyNodeOverloaded());
             // the report of a busy node can be late once; an overloaded node has the condition instead of each cluster
             progress.set(
-                    progress.hadQuorum || awaitsFirstProbes || context.isAnyNodeOverloaded()
+                    progress.hadQuorum || probes.isOverloaded() || awaitsProbes
                             ? progress.diagnosis.withoutProposal()
                             : Diagnosis.of(cluster, Condition.NO_MONITORING_QUORUM));
         } else if (context.state().isBlank(cluster)
@@ -462,7 +462,7 @@ final class Monitor {
                 && isUnprobed(cluster.master().address(), view)) {
             return; // blanking the keys has discarded the probes, but has not ended the condition
         } else {
-            boolean areProbesLate = hasLateProbes(view, reports, freshMillis);
+            boolean areProbesLate = lacksFreshResults(view, reports, freshMillis);
             isMasterDead = decide(progress, round.with(view), areProbesLate).condition() == Condition.DEAD_MASTER;
         }
         progress.hadQuorum = view != null;
@@ -472,21 +472,19 @@ final class Monitor {
         listener.onRound(cluster.alias(), round, isMasterDead, silence);
     }
 
-    /** Whether a majority of the nodes knows the cluster and has a login for it, even if they have no probe result yet. */
-    private boolean isMonitoredByMajority(RegisteredCluster cluster, List<Report> reports) {
-        Monitoring.Kind kind = cluster.monitoring().orElseThrow().kind();
-        long monitoring = reports.stream()
-                .filter(report ->
-                        report.kinds().contains(kind) && report.clusters().containsKey(cluster.alias()))
-                .count();
-        return 2 * monitoring > context.voters();
+    /** The types of database for which a majority of the nodes has a login. */
+    private Set<Monitoring.Kind> kindsOfMajority(List<Report> reports) {
+        Map<Monitoring.Kind, Integer> logins = new EnumMap<>(Monitoring.Kind.class);
+        reports.forEach(report -> report.kinds().forEach(kind -> logins.merge(kind, 1, Integer::sum)));
+        logins.values().removeIf(count -> 2 * count <= context.voters());
+        return logins.keySet();
     }
 
     /**
      * Whether the state of a server is unknown because its probes have not completed, as opposed to a name that does not resolve. If that lasts, the
      * nodes report an {@link Overload}.
      */
-    private boolean hasLateProbes(ClusterView view, List<Map<HostPort, ProbeResult>> reports, long freshMillis) {
+    private boolean lacksFreshResults(ClusterView view, List<Map<HostPort, ProbeResult>> reports, long freshMillis) {
         return view.servers().keySet().stream()
                 .filter(server -> isUnprobed(server, view))
                 .map(server -> reports.stream()
@@ -543,7 +541,7 @@ final class Monitor {
     /**
      * @param before the members in the Raft log
      * @param known the members now
-     * @param areProbesLate see {@link #hasLateProbes}
+     * @param areProbesLate see {@link #lacksFreshResults}
      */
     private Verdict diagnose(
             Progress progress,
@@ -596,9 +594,9 @@ final class Monitor {
         Condition last = progress.diagnosis.verdict().condition();
         boolean isNew = verdict.condition() != last;
         if (areProbesLate && view.results().noneMatch(each -> each.state() == ProbeResult.State.FAILED)) {
-            // a missing result neither begins a condition nor ends one
-            boolean isStillCritical = last.severity() == Severity.CRITICAL && !view.isReachable(master);
-            return isNew && !isStillCritical ? HEALTHY : verdict;
+            // a late probe begins no condition, but does not show that a failed master is back either
+            boolean mayStillBeDown = last.severity() == Severity.CRITICAL && !view.isReachable(master);
+            return isNew && !mayStillBeDown ? HEALTHY : verdict;
         }
         return isNew && context.isWithin(MAX_SETTLING, incompleteSince) ? HEALTHY : verdict;
     }

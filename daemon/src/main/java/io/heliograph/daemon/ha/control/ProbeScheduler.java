@@ -451,6 +451,10 @@ final class ProbeScheduler implements ClusterController.Probes {
         }
     }
 
+    boolean isOverloaded() {
+        return overload.holds();
+    }
+
     @Override
     public boolean probeSoon(String alias) {
         Cluster cluster = clusters.get(alias);

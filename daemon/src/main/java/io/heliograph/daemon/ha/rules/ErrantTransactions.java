@@ -101,14 +101,14 @@ public final class ErrantTransactions {
     }
 
     /**
-     * As {@link ProbeResult#errant}, including the MariaDB transactions that later ones of the master have superseded in the position. Those that
-     * an unrelated replica has too pass for a former master's, unless the master's history rules that out.
+     * As {@link ProbeResult#errant}, including the MariaDB transactions that later ones of the master have superseded in the position. Transactions
+     * that are also on an independent replica count as a former master's, unless the master's history rules that out.
      */
     static GtidSet suspected(HostPort server, RegisteredCluster cluster, ClusterView view) {
         if (cluster.monitoring().orElseThrow().kind() != Monitoring.Kind.MYSQL) {
             return GtidSet.NONE; // a PostgreSQL standby writes no WAL of its own, but has the id of its primary
         }
-        GtidSet errant = GtidSet.NONE;
+        GtidSet suspected = GtidSet.NONE;
         for (HostPort origin : withOrigins(server, cluster, view)) {
             GtidSet own = view.actual(origin).server().everOriginated();
             for (HostPort other : view.servers().keySet()) {
@@ -116,18 +116,18 @@ public final class ErrantTransactions {
                         ? own
                         : own.subtract(view.get(other).server().retrieved());
             }
-            errant = errant.union(own);
+            suspected = suspected.union(own);
         }
         ServerStatus master = view.get(cluster.master().address()).server();
         if (master.isWritable() && master.sources().isEmpty()) {
             for (HostPort origin : view.reachable()) {
-                errant = errant.union(
+                suspected = suspected.union(
                         master.missingFromHistory(view.get(origin).server().everOriginated()));
             }
         }
-        return errant.isEmpty()
-                ? errant
-                : errant.intersection(view.get(server).server().retrieved());
+        return suspected.isEmpty()
+                ? suspected
+                : suspected.intersection(view.get(server).server().retrieved());
     }
 
     /** A replica, and the other replicas that it may have its transactions from: its sources, and the donors of their last rebuilds. */

@@ -100,13 +100,22 @@ class OverloadTest {
 
     @Test
     void when_the_first_probes_of_the_other_nodes_are_late_then_the_cluster_has_no_condition() {
-        ofFollowers = own -> withoutResults(own, false);
+        ofFollowers = own -> withoutResults(own, own.kinds(), false);
         runFor(Duration.ofSeconds(9));
 
-        ofFollowers = own -> withoutResults(own, true);
+        ofFollowers = own -> withoutResults(own, own.kinds(), true);
         runFor(Duration.ofSeconds(30));
 
         assertThat(shown).isEmpty();
+    }
+
+    @Test
+    void when_overloaded_nodes_have_no_login_then_the_cluster_still_has_a_condition() {
+        ofFollowers = own -> withoutResults(own, Set.of(), true);
+
+        runFor(Duration.ofSeconds(15));
+
+        assertThat(shown).containsExactly(Condition.NO_MONITORING_QUORUM);
     }
 
     @Test
@@ -124,11 +133,11 @@ class OverloadTest {
         assertThat(node.status("orders").orElseThrow().conditions()).isEqualTo(before);
     }
 
-    private static Report withoutResults(Report report, boolean isOverloaded) {
+    private static Report withoutResults(Report report, Set<Monitoring.Kind> logins, boolean isOverloaded) {
         Map<String, Map<HostPort, ProbeResult>> empty = new HashMap<>(report.clusters());
         empty.replaceAll((alias, results) -> Map.of());
         return new Report(
-                report.kinds(),
+                logins,
                 report.clusters().keySet(),
                 report.changed(),
                 report.named(),

@@ -393,14 +393,7 @@ class ReportedDefectsTest extends Scenario {
         last.stopReplication();
         db2.setApplierBlocked(true);
         SimServer.Backup beforeLoss = db1.backUp();
-        sim.run(500);
-        db1.kill();
-        last.startReplication();
-        sim.run(3_000);
-        heliograph("failover orders --candidate " + last.address() + " --force");
-        expectMaster(last);
-        db2.setApplierBlocked(false);
-        sim.run(30_000);
+        failOverToStoppedReplica();
         db2.kill();
         db1.restart(true);
         sim.run(15_000);
@@ -439,14 +432,7 @@ class ReportedDefectsTest extends Scenario {
         last.stopReplication();
         db2.setApplierBlocked(true);
         db3.setApplierBlocked(true);
-        sim.run(500);
-        db1.kill();
-        last.startReplication();
-        sim.run(3_000);
-        heliograph("failover orders --candidate " + last.address() + " --force");
-        expectMaster(last);
-        db2.setApplierBlocked(false);
-        sim.run(30_000);
+        failOverToStoppedReplica();
         assertThat(conditionOf(db3).message()).contains("heliograph rebuild orders db3:3306");
 
         db3.setApplierBlocked(false);
@@ -461,6 +447,18 @@ class ReportedDefectsTest extends Scenario {
         heliograph("rejoin orders db3:3306");
         sim.run(5_000);
         assertThat(db3.replicatesFrom(db2)).isTrue();
+    }
+
+    /** Promotes the last server, whose replication is stopped, while the master's final transactions wait in db2's relay log. */
+    private void failOverToStoppedReplica() {
+        sim.run(500);
+        db1.kill();
+        last.startReplication();
+        sim.run(3_000);
+        heliograph("failover orders --candidate " + last.address() + " --force");
+        expectMaster(last);
+        db2.setApplierBlocked(false);
+        sim.run(30_000);
     }
 
     private ActiveCondition conditionOf(SimServer server) {

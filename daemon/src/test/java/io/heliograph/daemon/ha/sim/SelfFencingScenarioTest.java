@@ -14,6 +14,7 @@ import io.heliograph.daemon.ha.rules.Isolation;
 import io.heliograph.daemon.ha.rules.SelfFence;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -587,19 +588,40 @@ class SelfFencingScenarioTest extends Scenario {
         expectDemotion();
     }
 
-    @Test
-    void when_the_master_is_fenced_again_while_post_promote_hangs_then_the_leader_undoes_that_at_once() {
+    @ParameterizedTest
+    @ValueSource(strings = {"nothing", "leader change", "replica down", "pause", "maintenance"})
+    void when_the_master_is_fenced_again_while_post_promote_hangs_then_the_leader_undoes_that_unless_it_must_wait(
+            String complication) {
         start(cluster().hook(Hook.POST_PROMOTE, SimHooks.Behaviour.HANGS), 1);
+        fenceAsCutOffNode();
+        sim.expect("db1 is writable", 5_000, db1::isWritable);
+        sim.run(1_000);
+        assertThat(sim.cluster().isReparenting()).isTrue();
 
-        for (int fence = 0; fence < 2; fence++) {
-            // as a node without a quorum does, while the leader still reaches the master
-            db1.setSign(Sign.SELF_FENCED);
-            db1.beginReadOnly();
-            sim.run(100);
-            sim.expect("db1 is writable", 5_000, db1::isWritable);
-            sim.run(1_000);
-            assertThat(sim.cluster().isReparenting()).isTrue();
+        boolean mustWait = Set.of("pause", "maintenance").contains(complication);
+        switch (complication) {
+            case "leader change" -> sim.log.elect(sim.nodes.get(2));
+            case "replica down" -> last.kill();
+            case "pause" -> sim.operator.pause(null, 10_000);
+            case "maintenance" -> sim.operator.pause(db1, 10_000);
+            default -> {}
         }
+        fenceAsCutOffNode();
+        if (mustWait) {
+            sim.run(9_000);
+            assertThat(db1.isWritable()).isFalse();
+            sim.run(1_000);
+        }
+
+        sim.expect("db1 is writable again", 5_000, db1::isWritable);
+    }
+
+    /** As a node without a quorum does, while the leader still reaches the master. */
+    private void fenceAsCutOffNode() {
+        db1.setSign(Sign.SELF_FENCED);
+        db1.beginReadOnly();
+        sim.run(100);
+        assertThat(db1.isWritable()).isFalse();
     }
 
     private void selfFenceAndLoseThatNode() {

@@ -6,6 +6,7 @@ import io.heliograph.command.Rebuild;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.ha.explain.RebuildText;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -52,7 +53,11 @@ final class ClusterText {
             lines.add("automatic rebuild: on");
         }
         addTime(lines, "failover delay: ", monitoring.path("failoverDelay"), Timing.DEFAULT.delayMillis());
-        addTime(lines, "stall timeout: ", monitoring.path("stallTimeout"), Timing.DEFAULT.stallTimeoutMillis());
+        addTime(
+                lines,
+                stallTimeoutLabel(monitoring),
+                monitoring.path("stallTimeout"),
+                Timing.DEFAULT.stallTimeoutMillis());
         addTime(lines, "cooldown: ", monitoring.path("cooldown"), Timing.DEFAULT.cooldownMillis());
         addList(lines, "semi-sync set: ", monitoring.path("semiSyncSet"));
         addList(lines, "waiting to rejoin: ", monitoring.path("rejoining"));
@@ -169,6 +174,14 @@ final class ClusterText {
         return time.asText().startsWith("9999")
                 ? state + " since the group was restored"
                 : time.isTextual() ? state + " until " + time.asText() : "";
+    }
+
+    private static String stallTimeoutLabel(JsonNode monitoring) {
+        Duration delay =
+                Durations.parse(monitoring.path("failoverDelay").asText()).orElse(Duration.ZERO);
+        Duration timeout =
+                Durations.parse(monitoring.path("stallTimeout").asText()).orElse(delay);
+        return timeout.compareTo(delay) < 0 ? "stall timeout (overridden by the failover delay): " : "stall timeout: ";
     }
 
     private static void addTime(List<String> lines, String label, JsonNode time, long defaultMillis) {

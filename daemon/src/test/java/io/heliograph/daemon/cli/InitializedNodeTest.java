@@ -134,8 +134,12 @@ class InitializedNodeTest {
         run("cluster configure stock --failover-delay soon").expectFailure(2, "--failover-delay should be");
         assertThat(done("cluster configure stock --failover-delay 30s --cooldown none"))
                 .contains("failover delay: 30s", "cooldown: 0s");
+        assertThat(done("cluster configure stock --stall-timeout 5s"))
+                .contains("stall timeout (overridden by the failover delay): 5s");
         assertThat(done("cluster configure stock --failover-delay default --cooldown default"))
+                .contains("stall timeout: 5s")
                 .doesNotContain("failover delay", "cooldown");
+        assertThat(done("cluster configure stock --stall-timeout default")).doesNotContain("stall timeout");
         run("pause stock --for soon").expectFailure(2, "--for");
         run("token create short --role read --expires-in soon").expectFailure(2, "--expires-in: 'soon'");
 

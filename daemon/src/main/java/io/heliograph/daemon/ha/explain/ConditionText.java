@@ -1,8 +1,10 @@
 package io.heliograph.daemon.ha.explain;
 
+import io.heliograph.command.FailoverPolicy;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.net.HostPort;
+import java.math.BigDecimal;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +18,6 @@ public final class ConditionText {
     public static final String DEAD_MASTER_BLOCKED = "the master is unreachable, and automatic failover is blocked";
     public static final String STAYS_READ_ONLY = "the master is read-only, and stays so";
     public static final String BEING_PROMOTED = "the master is read-only: the leader is making it writable";
-    public static final String IS_STARTING = " is starting";
     public static final String AUTOMATIC_FAILOVER_ON = "automatic failover is on";
     public static final String FAILOVER_HANDICAPPED = "an automatic failover could not fence or repoint every server";
     public static final String FAILOVER_UNAVAILABLE = "automatic failover is unavailable";
@@ -36,16 +37,13 @@ public final class ConditionText {
                 + " commits writes although it is read-only: stop that client, or revoke READ ONLY ADMIN and SUPER from its user";
     }
 
-    public static String startsAfter(String delay) {
-        return " starts when the master has been dead for " + delay;
+    public static String automaticFailoverTo(HostPort candidate, FailoverPolicy.Timing timing) {
+        return "an automatic failover to " + candidate + " starts when the master has been dead for "
+                + seconds(timing.delayMillis()) + ", or silent for " + seconds(timing.effectiveStallTimeoutMillis());
     }
 
-    public static String startsAfter(String delay, String stallTimeout) {
-        return startsAfter(delay) + ", or silent for " + stallTimeout;
-    }
-
-    public static String automaticFailoverTo(HostPort candidate, String start) {
-        return "an automatic failover to " + candidate + start;
+    private static String seconds(long millis) {
+        return BigDecimal.valueOf(millis, 3).stripTrailingZeros().toPlainString() + " s";
     }
 
     /** Begins a message with the faults that can keep replicas from sending ACKs: {@code no response from db2:3306, db3:3306; MESSAGE}. */

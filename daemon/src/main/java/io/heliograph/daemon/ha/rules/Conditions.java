@@ -1,6 +1,5 @@
 package io.heliograph.daemon.ha.rules;
 
-import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
@@ -221,22 +220,11 @@ public record Conditions(
                 || !cluster.policy().isAutomatic()) {
             return held.or(() -> Optional.ofNullable(diagnosis.ofMaster()));
         }
-        String start = startOfFailover(cluster.policy().timing());
         String reaction = isDiagnosisCurrent() && readiness instanceof Readiness.Ready ready
-                ? ConditionText.automaticFailoverTo(ready.candidate(), start)
+                ? ConditionText.automaticFailoverTo(
+                        ready.candidate(), cluster.policy().timing())
                 : ConditionText.AUTOMATIC_FAILOVER_ON;
         return Optional.of(new ActiveCondition(seen, null, diagnosis.verdict().description() + ": " + reaction, ""));
-    }
-
-    private static String startOfFailover(FailoverPolicy.Timing timing) {
-        String delay = DataLoss.seconds(timing.delayMillis());
-        if (timing.effectiveStallTimeoutMillis()
-                > Math.max(timing.delayMillis(), FailoverPolicy.Timing.DEFAULT.effectiveStallTimeoutMillis())) {
-            return ConditionText.startsAfter(delay, DataLoss.seconds(timing.effectiveStallTimeoutMillis()));
-        }
-        return timing.delayMillis() > FailoverPolicy.Timing.DEFAULT.delayMillis()
-                ? ConditionText.startsAfter(delay)
-                : ConditionText.IS_STARTING;
     }
 
     /** What keeps the leader from replacing a dead master, or from making a restarted one writable. */

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.daemon.ha.model.Condition;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -159,6 +160,17 @@ class StallScenarioTest extends Scenario {
         db1.kill();
 
         sim.expect("a failover", 2_500, () -> sim.master() != db1 && liveness.isServed());
+    }
+
+    @Test
+    void when_a_stall_is_still_below_the_default_timeout_then_the_status_says_when_the_failover_would_start() {
+        start(Setup.semiSync(MARIADB, 3));
+        db1.freeze();
+
+        sim.expect("a dead master", 2_950, () -> sim.status().has(Condition.DEAD_MASTER));
+
+        assertThat(sim.status().message())
+                .endsWith("starts when the master has been dead for 1.4 s, or silent for 3 s");
     }
 
     @Test

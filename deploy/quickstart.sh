@@ -6,10 +6,10 @@
 #   --with-mariadb  instead, run a switchover and a failover of three MariaDB servers while an application writes;
 #                   if mariadb-backup is installed, servers can also be rebuilt
 #   --with-consul   start one Consul per data centre; set CONSUL to the binary, or put it on the PATH
-#   --build         build this clone, even if heliograph is installed
+#   --build         build this clone, even if heliograph is on the PATH
 #   --check         do not stay up: exit with 0 if everything happened as printed, otherwise with 1
 #
-# Uses the installed heliograph, or builds it with a JDK (17 or newer) and Maven. Needs no root, listens on loopback only, and
+# Uses the heliograph on the PATH, or builds it with a JDK (17 or newer) and Maven. Needs no root, listens on loopback only, and
 # removes its processes and files when it ends.
 set -euo pipefail
 

@@ -8,6 +8,7 @@ import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Sign;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
+import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -117,7 +118,7 @@ final class Safety {
     /** A statement that the previous group has sent can arrive after this. */
     private long restoredAt;
 
-    /** The published master, if it was writable when the operator promoted another server. It may stay published. */
+    /** The published master, if it was writable when the operator promoted or demoted another server. It may stay published. */
     private @Nullable SimServer masterBesideOperators;
 
     private @Nullable SimServer withoutSemiSync;
@@ -455,6 +456,15 @@ final class Safety {
             promotedByHand = null; // the operator has decided against the master that a restore left unpublished
         }
         adopt(server);
+    }
+
+    /** The operator makes a server read-only. If the status shows it in a split brain, that is a decision for the published master. */
+    void onDemotedByHand(SimServer server) {
+        if (server == promotedByHand
+                && sim.master().isWritable()
+                && sim.status().has(Condition.SPLIT_BRAIN)) {
+            masterBesideOperators = sim.master();
+        }
     }
 
     /** The operator replaces a server's data. If its promotion was never published, the operator discards its writes. */

@@ -201,6 +201,7 @@ final class SimLog {
     /** Replaces the group by one that is restored from a {@link #backup}. */
     void restore(byte[] backup) {
         sim.nodes.forEach(SimNode::kill);
+        sim.rebuilds.tick(); // a restore takes longer than a confirmed copy needs to begin
         machine.restore(backup);
         snapshot = backup;
         snapshotIndex = state().lastIndex();

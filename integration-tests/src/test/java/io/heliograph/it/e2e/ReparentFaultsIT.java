@@ -13,6 +13,7 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
@@ -282,6 +283,29 @@ class ReparentFaultsIT extends ReparentFixture {
         assertThat(failoverBlockers())
                 .as("a master that rejects the login is not dead")
                 .contains("responds with an error");
+    }
+
+    /** As after a rebuild that has copied the transaction, and that the Raft log does not know. */
+    @Test
+    void when_both_replicas_have_the_same_errant_transaction_then_it_blocks_a_switchover_to_either() throws Exception {
+        databases.run(1, "create table earlier (i int)");
+        awaitTableOnReplicas("earlier");
+        databases.run(2, "create table own (i int)");
+        String[] gtid = query(2, "select @@gtid_binlog_pos").split("-");
+        databases.run(3, "set server_id = " + gtid[1], "set gtid_seq_no = " + gtid[2], "create table own (i int)");
+        databases.run(1, "create table later (i int)");
+        awaitTableOnReplicas("later");
+
+        for (int replica : List.of(2, 3)) {
+            assertThat(switchoverBlockers(replica)).contains(address(replica) + " may have errant transactions");
+        }
+    }
+
+    private void awaitTableOnReplicas(String table) {
+        for (int replica : List.of(2, 3)) {
+            await(table).atMost(SOON).until(() -> query(replica, "show tables like '" + table + "'")
+                    .equals(table));
+        }
     }
 
     /** Waits for a blocker of a switchover to server 2: a replica connects and applies writes asynchronously. */

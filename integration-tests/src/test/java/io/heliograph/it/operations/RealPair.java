@@ -381,9 +381,13 @@ final class RealPair implements ServerPair {
         return valueOf(otherLeader.missingPrivileges(address(server)));
     }
 
-    /** Makes the leader log in again. */
+    /** Makes the leader log in again. Waits for the end of its old sessions, which a user without privileges could not kill to take the lock. */
     void disconnectLeader() {
         leader.release(ALIAS);
+        for (int server : List.of(1, 2)) {
+            eventually(() ->
+                    assertThat(run(server, "select is_free_lock('heliograph')")).containsExactly("1"));
+        }
     }
 
     @Override

@@ -583,13 +583,15 @@ public final class Candidates {
                     Kind.ERRANT_TRANSACTIONS, RebuildText.holdsErased(erased), Condition.ERRANT_TRANSACTIONS));
         }
         GtidSet missing = ErrantTransactions.missingOnMaster(cluster, server, view);
-        if (!missing.isEmpty() || (probe.source() != null && cluster.roles().has(server, RoleState.Flag.ERRANT))) {
+        boolean mayHaveDiverged = cluster.roles().has(server, RoleState.Flag.MAY_HAVE_DIVERGED);
+        boolean isFlagged = probe.source() != null && cluster.roles().has(server, RoleState.Flag.ERRANT);
+        if (!missing.isEmpty() || (isFlagged && !mayHaveDiverged)) {
             // Diagnosis.divergence reports a server that is only flagged
             Condition condition =
                     missing.isEmpty() && view.get(master).writable() ? Condition.NONE : Condition.ERRANT_TRANSACTIONS;
             return Optional.of(new Fault(Kind.ERRANT_TRANSACTIONS, ServerClauses.diverged(master, missing), condition));
         }
-        if (cluster.roles().has(server, RoleState.Flag.MAY_HAVE_DIVERGED)) {
+        if (mayHaveDiverged) {
             return Optional.of(new Fault(
                     Kind.ERRANT_TRANSACTIONS,
                     ServerClauses.mayHaveDiverged(Commands.acceptServer(cluster.alias(), server)),

@@ -330,6 +330,8 @@ class ReportedDefectsTest extends Scenario {
         MYSQL + ", nothing",
         MARIADB + ", the holder is down",
         MYSQL + ", the holder is down",
+        MARIADB + ", the holder is down and stays disconnected",
+        MYSQL + ", the holder is down and stays disconnected",
         MARIADB + ", the holder is down while all nodes restart",
         MYSQL + ", the holder is down while all nodes restart",
         MARIADB + ", the holder is down during a promotion by hand",
@@ -374,7 +376,11 @@ class ReportedDefectsTest extends Scenario {
         if (!db2.isRunning()) {
             db2.restart(true);
         }
-        db2.startReplication();
+        if (complication.endsWith("stays disconnected")) {
+            db2.stopReplication();
+        } else {
+            db2.startReplication();
+        }
         sim.run(15_000);
 
         assertThat(sim.status().conditions())

@@ -170,8 +170,9 @@ final class Promotions {
                 all.stream().filter(each -> !server.has(each)).toList();
         boolean mayBeOlder =
                 recovered.contains(server) || (!hasLostData(server) && (server.isPostgres() || !old.isWritable()));
+        // a master that was promoted without a reset can still receive from its predecessor, which is no replica
         List<SimServer> replicas = sim.servers.all().stream()
-                .filter(each -> each != old && each != server)
+                .filter(each -> each != old && each != server && each != old.source())
                 .toList();
         return span(lacking, each -> true) <= (mayBeOlder ? MEMBER_MILLIS : RECENT_MILLIS)
                 || (!replicas.isEmpty()

@@ -8,9 +8,9 @@ import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Sign;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -118,7 +118,7 @@ final class Safety {
     /** A statement that the previous group has sent can arrive after this. */
     private long restoredAt;
 
-    /** The published master, if it was writable when the operator promoted or demoted another server. It may stay published. */
+    /** The published master, if it was writable when the operator promoted another server. It may stay published. */
     private @Nullable SimServer masterBesideOperators;
 
     private @Nullable SimServer withoutSemiSync;
@@ -458,15 +458,6 @@ final class Safety {
         adopt(server);
     }
 
-    /** The operator makes a server read-only. If the status shows it in a split brain, that is a decision for the published master. */
-    void onDemotedByHand(SimServer server) {
-        if (server == promotedByHand
-                && sim.master().isWritable()
-                && sim.status().has(Condition.SPLIT_BRAIN)) {
-            masterBesideOperators = sim.master();
-        }
-    }
-
     /** The operator replaces a server's data. If its promotion was never published, the operator discards its writes. */
     void onRebuild(SimServer server) {
         if (server == promotedByHand) {
@@ -548,7 +539,7 @@ final class Safety {
             sim.check(
                     sim.master() == current()
                             || sim.now() - promotedByHandAt < NOTICE_MILLIS
-                            || (sim.master() == masterBesideOperators
+                            || ((sim.master() == masterBesideOperators || awaitsConfirmationOfRestore())
                                     && sim.master().address().equals(master)),
                     "S5: " + sim.master() + " is published, but " + current() + " was promoted last");
         } else if (command instanceof Command.SetMaster && sim.master() != current()) {
@@ -558,6 +549,12 @@ final class Safety {
         if (sim.master() == promotedByHand) {
             promotedByHand = null;
         }
+    }
+
+    /** A restored group knows no later master, and shows a pause until the operator has checked its masters. It may fill the keys that were blanked. */
+    private boolean awaitsConfirmationOfRestore() {
+        return promotedByHandAt < restoredAt
+                && sim.log.state().pausedUntil(sim.cluster()) >= ReplicatedState.INDEFINITELY;
     }
 
     /** Whether the operator has promoted this server as well as a later one, and it has lost nothing. */

@@ -375,7 +375,6 @@ final class SimOperator {
         } else if (statement.equals("set global read_only = 0")) {
             makeWritable(server);
         } else if (statement.equals("set global read_only = 1")) {
-            sim.safety.onDemotedByHand(server);
             server.killClients();
             server.beginReadOnly();
             if (server.isReadOnlyPending()) {

@@ -77,6 +77,22 @@ public final class ReplicatedState {
         return Math.max(pausedUntil, cluster.restrictions().pausedUntil(null));
     }
 
+    /** Whether automatic failover is still paused because of a restore. Only {@code resume} ends that pause; another pause does not replace it. */
+    public boolean isPausedByRestore() {
+        return pausedUntil >= INDEFINITELY;
+    }
+
+    /**
+     * Whether the cluster's keys are empty, and its master may have been replaced after the snapshot that this group was restored from. That holds
+     * until a master is published; for keys that this group has emptied itself, only while it {@link #isPausedByRestore}.
+     */
+    public boolean isBlankUntilConfirmed(RegisteredCluster cluster) {
+        return isBlank(cluster)
+                && desired.inherited(cluster.head())
+                        .filter(revision -> revision.equals(cluster.revision()) || isPausedByRestore())
+                        .isPresent();
+    }
+
     void setPausedUntil(long millis) {
         pausedUntil = millis;
     }

@@ -890,7 +890,11 @@ public final class StateMachine {
 
     private static CommandResult pause(ReplicatedState now, Pause command) {
         if (command.alias().isEmpty()) {
-            now.setPausedUntil(command.until() > command.decidedAt() ? command.until() : 0);
+            if (command.until() <= command.decidedAt()) {
+                now.setPausedUntil(0);
+            } else if (!now.isPausedByRestore()) { // a pause confirms no master
+                now.setPausedUntil(command.until());
+            }
             now.clusters().monitored().stream()
                     .filter(cluster -> isStoppedBy(command, cluster))
                     .toList()

@@ -447,7 +447,10 @@ class StateMachineReparentTest {
 
         assertThat(reparent()).isNull();
         assertThat(cluster().roles()).isEqualTo(RoleState.NONE.with(DB1, Flag.MEMBER, Flag.UNVERIFIED));
-        assertThat(m.machine.state().pausedUntil()).isEqualTo(ReplicatedState.INDEFINITELY);
+        m.done(new Pause("", null, 60_000, 1, ""));
+        assertThat(m.machine.state().pausedUntil())
+                .as("another pause does not replace it")
+                .isEqualTo(ReplicatedState.INDEFINITELY);
         assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Refused.class);
         m.done(new Pause("", null, 0, 1, ""));
         assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Done.class);

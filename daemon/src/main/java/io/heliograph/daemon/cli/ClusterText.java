@@ -169,7 +169,7 @@ final class ClusterText {
         return text.asText("").isEmpty() ? "" : separator + text.asText();
     }
 
-    private static String until(String state, JsonNode time) {
+    static String until(String state, JsonNode time) {
         // the pause of a restored group does not expire
         return time.asText().startsWith("9999")
                 ? state + " since the group was restored"

@@ -54,8 +54,7 @@ abstract class PauseCommand extends WriteCommand {
             printLine(
                     "automatic failover of all clusters: "
                             + (response.hasNonNull("pausedUntil")
-                                    ? "paused until "
-                                            + response.path("pausedUntil").asText()
+                                    ? ClusterText.until("paused", response.path("pausedUntil"))
                                     : "no group-wide pause; heliograph cluster list shows the clusters with a pause of their own"));
         }
     }

@@ -209,7 +209,7 @@ public final class Recovery {
                     now.clusters().all().size(),
                     keys(now),
                     before,
-                    now.pausedUntil() == ReplicatedState.INDEFINITELY,
+                    now.isPausedByRestore(),
                     newer,
                     newer.stream()
                             .filter(each -> now.desired().isOutdatedBy(prefix + "/" + each.alias(), each.revision()))

@@ -77,6 +77,64 @@ class RestoredFailoverIT {
         }
     }
 
+    @Test
+    void when_a_snapshot_has_empty_keys_and_the_old_master_returns_then_it_is_not_published(@TempDir Path directory)
+            throws Exception {
+        try (MariaDbReplicas databases = MariaDbReplicas.start(2);
+                HeliographGroup group = HeliographGroup.builder()
+                        .nodes("dc1")
+                        .topology(Map.of(
+                                "interval",
+                                "1s",
+                                "blank-after",
+                                "3s",
+                                "mysql",
+                                MariaDbReplicas.login(MariaDbReplicas.MONITOR),
+                                "replication",
+                                MariaDbReplicas.replicationLogin()))
+                        .start()) {
+            databases.grantAdminPrivileges(1);
+            databases.grantAdminPrivileges(2);
+            group.awaitNewestFormats();
+            HeliographNode node = group.awaitLeader();
+            String endpoint = node.httpUri().toString();
+            String first = databases.server(1).address();
+            String second = databases.server(2).address();
+            node.put(CLUSTER, Map.of("master", first, "servers", List.of(first, second)))
+                    .orThrow();
+            assertSucceeded(group.cli(
+                    "cluster", "configure", "orders", "--auto-failover", "--max-data-loss", "5s", "-e", endpoint));
+            assertSucceeded(group.cli("pause", "orders", "--for", "1h", "-e", endpoint));
+            databases.server(1).stop();
+            await("empty keys").atMost(SOON).until(() -> isBlank(node));
+            String saved = directory.resolve("saved").toString();
+            assertSucceeded(group.cli("snapshot", "save", saved, "-e", endpoint));
+
+            node.kill9();
+            databases.server(1).restart();
+            databases.repoint(2, 1);
+            node.wipeData();
+            String config = node.configFile().toString();
+            assertSucceeded(
+                    group.cli("snapshot", "restore", "-f", config, "--file", saved, "--abandon-group", "orders"));
+            node.start();
+
+            await("the condition")
+                    .during(Duration.ofSeconds(3))
+                    .atMost(SOON)
+                    .until(() -> topology(node).toString().contains("\"unconfirmed-master\"") && isBlank(node));
+            assertThat(isWritable(databases, 1)).isTrue();
+            assertSucceeded(group.cli("publish", "orders", first, "-e", endpoint));
+            await("the end of the condition")
+                    .atMost(SOON)
+                    .until(() -> !topology(node).toString().contains("\"unconfirmed-master\"") && !isBlank(node));
+        }
+    }
+
+    private static boolean isBlank(HeliographNode node) {
+        return node.get(CLUSTER).body().path("blank").asBoolean();
+    }
+
     private static JsonNode topology(HeliographNode node) {
         return node.get(CLUSTER + "/topology").body();
     }

@@ -98,6 +98,9 @@ final class Monitor {
     /** Conditions that may be wrong until every server has been probed. */
     private static final Set<Condition> NEEDS_ALL_SERVERS =
             EnumSet.of(Condition.NO_REPLICA, Condition.REPLICA_PROBE_FAILED, Condition.MASTER_PROBE_FAILED);
+    /** Conditions of the master's data, which take precedence over {@link Condition#UNCONFIRMED_MASTER}. */
+    private static final Set<Condition> SUSPECT_DATA =
+            EnumSet.of(Condition.IDENTITY_CHANGED, Condition.MISSING_TRANSACTIONS);
 
     private static final Verdict HEALTHY = Verdict.keep(Condition.NONE);
 
@@ -579,10 +582,17 @@ final class Monitor {
                     proposal + " is a replaced master, and still accepts writes",
                     proposal);
         }
-        if (context.state().isBlank(cluster)
-                && verdict.newMaster().isEmpty()
-                && isMasterBack(progress, verdict.condition(), before, view)) {
-            return new Verdict(master, verdict.condition());
+        if (context.state().isBlank(cluster) && verdict.newMaster().isEmpty()) {
+            boolean isBack = isMasterBack(progress, verdict.condition(), before, view);
+            boolean isReportedByHook = progress.reported.contains(master);
+            if (context.state().isBlankUntilConfirmed(cluster)
+                    && !isReportedByHook
+                    && (isBack || view.isReachable(master))
+                    && !SUSPECT_DATA.contains(verdict.condition())) {
+                return Verdict.keep(Condition.UNCONFIRMED_MASTER);
+            } else if (isBack) {
+                return new Verdict(master, verdict.condition());
+            }
         }
         boolean isProbed =
                 view.servers().values().stream().noneMatch(each -> each.state() == ProbeResult.State.NOT_PROBED);

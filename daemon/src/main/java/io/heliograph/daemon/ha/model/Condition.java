@@ -23,6 +23,9 @@ public enum Condition {
     SPLIT_BRAIN(Severity.WARNING, "a second server is writable, and does not replicate from the master"),
     WRITABLE_REPLICA(Severity.WARNING, "a replica is writable"),
     UNCONFIRMED_PROMOTION(Severity.CRITICAL, "a server is writable, but nothing confirms that it is the new master"),
+    UNCONFIRMED_MASTER(
+            Severity.CRITICAL,
+            "the last published master is back, but the keys stay empty, because the restored group may have missed a failover"),
     STALE_WRITABLE_SERVER(
             Severity.CRITICAL, "the master accepts no writes, and a server that lacks its transactions is writable"),
     REPLICA_PROBE_FAILED(Severity.WARNING, "a replica is reachable, but its probe fails"),

@@ -107,8 +107,13 @@ public record Conditions(
             if (RESTRICTIONS.contains(blocker.kind())
                     && !cluster.isChangingMaster()
                     && !blockerOfMaster().equals(Optional.of(blocker))) {
+                // after resume, the leader would take the last published master for the real one
+                boolean isUnconfirmed = diagnosis.verdict().condition() == Condition.UNCONFIRMED_MASTER;
                 all.add(new ActiveCondition(
-                        Condition.FAILOVER_UNAVAILABLE, null, blocker.message(), blocker.command()));
+                        Condition.FAILOVER_UNAVAILABLE,
+                        null,
+                        blocker.message(),
+                        isUnconfirmed ? "" : blocker.command()));
             }
         }
         if (cluster.policy().isLossless()) {

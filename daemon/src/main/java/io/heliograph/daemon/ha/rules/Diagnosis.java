@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -134,12 +135,16 @@ public record Diagnosis(
         List<ActiveCondition> ofReplicas = new ArrayList<>();
         if (isComparable) {
             Candidates candidates = Candidates.forSwitchover(cluster, view, millis);
+            // the usual advice could demote or erase the real master
+            Function<Verdict, ActiveCondition> withAdvice = verdict.condition() == Condition.UNCONFIRMED_MASTER
+                    ? fault -> shown(fault, Advice.PUBLISH_FIRST, "")
+                    : fault -> explain(cluster, fault, view, millis);
             for (HostPort server : cluster.monitoring().orElseThrow().servers()) {
                 boolean isLate = view.get(server).state() == ProbeResult.State.NOT_PROBED
                         && !view.isAlias(server)
                         && master.equals(before.master)
                         && !cluster.isInMaintenance(server, millis);
-                (isLate ? before.faultOf(server) : faultOf(server, cluster, view, candidates, millis))
+                (isLate ? before.faultOf(server) : faultOf(server, cluster, view, candidates, withAdvice))
                         .filter(fault -> !server.equals(verdict.server()))
                         .ifPresent(ofReplicas::add);
             }
@@ -168,7 +173,11 @@ public record Diagnosis(
     }
 
     private static Optional<ActiveCondition> faultOf(
-            HostPort server, RegisteredCluster cluster, ClusterView view, Candidates candidates, long millis) {
+            HostPort server,
+            RegisteredCluster cluster,
+            ClusterView view,
+            Candidates candidates,
+            Function<Verdict, ActiveCondition> withAdvice) {
         boolean isFormerMaster = cluster.roles().has(server, Flag.REPLACED);
         if (isFormerMaster && view.get(server).bypassesReadOnly()) {
             return Optional.of(
@@ -184,7 +193,7 @@ public record Diagnosis(
                                 fault.condition(),
                                 ConditionText.faultOf(server, isFormerMaster, fault.blocker()),
                                 server)))
-                .map(verdict -> explain(cluster, verdict, view, millis));
+                .map(withAdvice);
     }
 
     /** For a server whose errant transactions keep it from replicating: they are the cause, and its other faults the consequences. */

@@ -162,7 +162,7 @@ public final class RebuildCheck {
             return blocker(Kind.SERVER_IN_USE, server, ServerClauses.IS_MASTER);
         } else if (isPublished || view.isAlias(server)) {
             return blocker(Kind.SERVER_IN_USE, server, RebuildText.IS_PUBLISHED);
-        } else if (site.state().pausedUntil(cluster) >= ReplicatedState.INDEFINITELY) {
+        } else if (site.state().isPausedByRestore()) {
             return Optional.of(new Blocker(Kind.PAUSED, null, RebuildText.RESTORED, Commands.RESUME_ALL));
         } else if (cluster.isChangingMaster()) {
             return Optional.of(new Blocker(Kind.WAITING, ReadinessText.REPARENT_RUNNING));

@@ -115,7 +115,7 @@ public final class Roles {
 
     /** Returns one {@link Action.CommitRoles}, or the operations that are due; empty if there is nothing to do or to wait for. */
     public List<Action> next() {
-        if (pausedUntil >= ReplicatedState.INDEFINITELY && cluster.reparentOrNull() == null) {
+        if (leader.state().isPausedByRestore() && cluster.reparentOrNull() == null) {
             return List.of(); // the group was restored, and the operator has not confirmed its masters
         }
         RoleState next = nextState();

@@ -21,7 +21,6 @@ import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.DryRun;
 import io.heliograph.fsm.RegisteredCluster;
-import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.StateMachine;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
@@ -108,11 +107,14 @@ public record DryRuns(LocalNode node, LiveController controller) {
                 .filter(each -> each.policy().isAutomatic())
                 .toList();
         List<Effect> effects = new ArrayList<>();
-        effects.add(describeDeadline(
-                "The pause of all clusters",
-                run.before().pausedUntil(),
-                run.after().pausedUntil()));
-        if (run.before().pausedUntil() >= ReplicatedState.INDEFINITELY) {
+        effects.add(
+                run.after().isPausedByRestore()
+                        ? new Effect(null, "The pause of all clusters would stay as it is: only resume ends it")
+                        : describeDeadline(
+                                "The pause of all clusters",
+                                run.before().pausedUntil(),
+                                run.after().pausedUntil()));
+        if (run.before().isPausedByRestore()) {
             effects.add(
                     new Effect(
                             Severity.WARNING,
@@ -222,11 +224,7 @@ public record DryRuns(LocalNode node, LiveController controller) {
         return new Effect(
                 null,
                 subject + " would last " + Blocker.until(after)
-                        + (isInEffect(before) ? ", instead of " + end(before) : ""));
-    }
-
-    private static String end(long until) {
-        return until >= ReplicatedState.INDEFINITELY ? "indefinitely" : Blocker.until(until);
+                        + (isInEffect(before) ? ", instead of " + Blocker.until(before) : ""));
     }
 
     /** The pauses and the cooldown that {@link #describeRestrictions} has not mentioned. */

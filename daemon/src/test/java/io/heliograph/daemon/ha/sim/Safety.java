@@ -10,7 +10,6 @@ import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.fsm.RegisteredCluster;
-import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -143,7 +142,7 @@ final class Safety {
         this.losses = new Losses(sim);
     }
 
-    private SimServer current() {
+    SimServer current() {
         return current == null ? sim.db(1) : current;
     }
 
@@ -539,7 +538,7 @@ final class Safety {
             sim.check(
                     sim.master() == current()
                             || sim.now() - promotedByHandAt < NOTICE_MILLIS
-                            || ((sim.master() == masterBesideOperators || awaitsConfirmationOfRestore())
+                            || (sim.master() == masterBesideOperators
                                     && sim.master().address().equals(master)),
                     "S5: " + sim.master() + " is published, but " + current() + " was promoted last");
         } else if (command instanceof Command.SetMaster && sim.master() != current()) {
@@ -549,12 +548,6 @@ final class Safety {
         if (sim.master() == promotedByHand) {
             promotedByHand = null;
         }
-    }
-
-    /** A restored group knows no later master, and shows a pause until the operator has checked its masters. It may fill the keys that were blanked. */
-    private boolean awaitsConfirmationOfRestore() {
-        return promotedByHandAt < restoredAt
-                && sim.log.state().pausedUntil(sim.cluster()) >= ReplicatedState.INDEFINITELY;
     }
 
     /** Whether the operator has promoted this server as well as a later one, and it has lost nothing. */

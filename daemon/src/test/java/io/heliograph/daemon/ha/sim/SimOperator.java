@@ -226,6 +226,9 @@ final class SimOperator {
 
     /** Runs the command of a condition, or else the one in its message. If that is refused, does what the refusal says. */
     private boolean follow(ActiveCondition condition) {
+        if (condition.kind() == Condition.UNCONFIRMED_MASTER) {
+            return confirmMaster();
+        }
         Matcher inMessage = IN_MESSAGE.matcher(condition.message());
         String command = condition.command().startsWith("heliograph cluster show") && inMessage.find()
                 ? inMessage.group()
@@ -241,6 +244,11 @@ final class SimOperator {
             }
         }
         return false;
+    }
+
+    /** Follows the runbook of {@code unconfirmed-master}: the server that was promoted last has the newest writes. */
+    private boolean confirmMaster() {
+        return run("heliograph publish " + ALIAS + " " + sim.safety.current().address());
     }
 
     /** Returns false if the command is refused, or only prints something. */
@@ -421,6 +429,8 @@ final class SimOperator {
         SimServer master = sim.master();
         if (!master.isWritable() || !master.isRunning()) {
             return false;
+        } else if (sim.status().has(Condition.UNCONFIRMED_MASTER)) {
+            return confirmMaster();
         }
         boolean hasRepaired = sim.log.state().pausedUntil() > wallMillis() && run("heliograph resume");
         hasRepaired |= sim.cluster().restrictions().pausedUntil(null) > wallMillis() && pause(null, 0);

@@ -201,7 +201,7 @@ class DryRunsTest {
         node.state.machine().restore(node.state.machine().snapshotOfNextEpoch(7, 0, List.of()));
 
         assertThat(effects("DELETE", "/v1/pause")).contains("restored from a snapshot", "1 cluster may fail over");
-        assertThat(effects("PUT", "/v1/pause")).contains("instead of indefinitely");
+        assertThat(effects("PUT", "/v1/pause")).contains("would stay as it is");
         assertThat(effects("PUT", maintenance(two))).contains("is unknown");
     }
 

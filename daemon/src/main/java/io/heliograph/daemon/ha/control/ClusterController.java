@@ -1074,7 +1074,21 @@ final class ClusterController {
     }
 
     private ClusterView ownView(RegisteredCluster cluster) {
-        return ErrantTransactions.mark(cluster, Replicas.view(cluster, probes.report(alias)));
+        ClusterView view = Replicas.view(cluster, probes.report(alias));
+        HostPort master = cluster.master().address();
+        Sample<List<Report>> round = tenure(cluster).lastRound;
+        if (round != null && view.get(master).history().aliveMillis() >= ServerHistory.NEVER) {
+            // this node has started since the master died, and would take the transactions of a former master for
+            // errant
+            List<ServerHistory> ofPeers = round.value().stream()
+                    .flatMap(report -> Stream.ofNullable(
+                            report.clusters().getOrDefault(alias, Map.of()).get(master)))
+                    .map(ProbeResult::history)
+                    .toList();
+            view = view.map((server, probe) ->
+                    server.equals(master) ? probe.withHistory(probe.history().withWrittenOf(ofPeers)) : probe);
+        }
+        return ErrantTransactions.mark(cluster, view);
     }
 
     private Tenure tenure(RegisteredCluster cluster) {

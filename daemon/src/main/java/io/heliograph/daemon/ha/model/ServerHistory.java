@@ -78,6 +78,24 @@ public record ServerHistory(
         return silenceMillis >= SILENT_AFTER_MILLIS;
     }
 
+    /** The same history, with the newest {@link #written} of other nodes' histories. The ages stay as they are. */
+    public ServerHistory withWrittenOf(Collection<ServerHistory> others) {
+        return new ServerHistory(
+                latest(others, ServerHistory::aliveMillis).written,
+                received,
+                aliveMillis,
+                sentMillis,
+                receivedMillis,
+                repointedMillis,
+                previousSource,
+                changedMillis,
+                isWritable,
+                source,
+                isReplaced,
+                bypassesReadOnly,
+                silenceMillis);
+    }
+
     ServerHistory olderBy(long millis) {
         return new ServerHistory(
                 written,

@@ -9,6 +9,7 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -96,7 +97,7 @@ public final class Membership {
         return known;
     }
 
-    /** Whether the members in the Raft log are out of date: one has joined, left, restarted or lost transactions. */
+    /** Whether the members in the Raft log are out of date: one has joined, left, restarted or lost transactions, or the master's position lacks those of its predecessor. */
     public static boolean mustRemember(Map<HostPort, ServerStatus> known, Map<HostPort, ServerStatus> before) {
         return !known.keySet().equals(before.keySet())
                 || known.entrySet().stream().anyMatch(each -> {
@@ -104,8 +105,19 @@ public final class Membership {
                     ServerStatus now = each.getValue();
                     return !old.runId().equals(now.runId())
                             || old.starts() > now.starts()
-                            || !now.executed().contains(old.position());
+                            || !now.executed().contains(old.position())
+                            || (now.isWritable()
+                                    && now.sources().isEmpty()
+                                    && !old.position().contains(fromFormerMasters(now, known.values())));
                 });
+    }
+
+    /** The part of a master's position that originated on other members. Without it in the log, nodes that start after its death take that for errant. */
+    private static GtidSet fromFormerMasters(ServerStatus master, Collection<ServerStatus> members) {
+        return members.stream()
+                .filter(other -> !other.id().equals(master.id()) && !other.isWritable())
+                .map(other -> master.position().of(other.id()))
+                .reduce(GtidSet.NONE, GtidSet::union);
     }
 
     /** Whether neither the nodes nor replicas reach the published master, or another server has its address. */

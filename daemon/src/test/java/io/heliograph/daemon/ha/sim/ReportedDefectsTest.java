@@ -254,6 +254,26 @@ class ReportedDefectsTest extends Scenario {
         assertThat(sim.leader()).isSameAs(leader);
     }
 
+    @ParameterizedTest
+    @CsvSource({MARIADB + ", false", MYSQL + ", false", MYSQL + ", true"})
+    void when_the_leader_starts_after_the_master_died_then_the_transactions_of_a_former_master_are_not_errant(
+            String version, boolean doAllNodesRestart) {
+        start(Setup.semiSync(version, 2));
+        db1.setApplierBlocked(version.equals(MARIADB)); // so that its position stays one of its own GTIDs
+        heliograph("switchover orders");
+        expectMaster(db2);
+        sim.run(8_000);
+        SimNode leader = sim.leader();
+
+        db2.kill();
+        (doAllNodesRestart ? sim.nodes : List.of(leader)).forEach(SimNode::restart);
+        sim.log.elect(leader);
+
+        sim.expect("the failover begins", 10_000, () -> sim.cluster().isDemoting() || sim.master() == db1);
+        db1.setApplierBlocked(false);
+        expectMaster(db1);
+    }
+
     @Test
     void when_all_nodes_start_after_an_asynchronous_master_died_then_the_unknown_loss_is_the_blocker() {
         start(Setup.asynchronous(MARIADB, 3));

@@ -13,7 +13,8 @@ import io.heliograph.net.HostPort;
  */
 public record KnownServer(HostPort server, String runId, int starts, int timeline, String position) {
 
-    private static final int MAX_POSITION = 4_000;
+    /** The longest {@link #position}, in characters. */
+    public static final int MAX_POSITION = 4_000;
 
     public KnownServer {
         position = position.length() > MAX_POSITION ? "" : position;

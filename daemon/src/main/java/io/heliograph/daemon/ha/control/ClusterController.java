@@ -1073,20 +1073,23 @@ final class ClusterController {
                 .orElse(Set.of());
     }
 
+    /**
+     * This node's probes. If it has never seen the master writable, the master's last status comes from its peers: without that, the transactions of a
+     * former master would pass for errant.
+     */
     private ClusterView ownView(RegisteredCluster cluster) {
         ClusterView view = Replicas.view(cluster, probes.report(alias));
         HostPort master = cluster.master().address();
         Sample<List<Report>> round = tenure(cluster).lastRound;
         if (round != null && view.get(master).history().aliveMillis() >= ServerHistory.NEVER) {
-            // this node has started since the master died, and would take the transactions of a former master for
-            // errant
             List<ServerHistory> ofPeers = round.value().stream()
                     .flatMap(report -> Stream.ofNullable(
                             report.clusters().getOrDefault(alias, Map.of()).get(master)))
                     .map(ProbeResult::history)
                     .toList();
-            view = view.map((server, probe) ->
-                    server.equals(master) ? probe.withHistory(probe.history().withWrittenOf(ofPeers)) : probe);
+            view = view.map((server, probe) -> server.equals(master)
+                    ? probe.withHistory(probe.history().withLastWritableStatusFrom(ofPeers))
+                    : probe);
         }
         return ErrantTransactions.mark(cluster, view);
     }

@@ -66,8 +66,8 @@ public final class Advice {
                     + Commands.publish(alias, server) + " instead";
             case WRITABLE_REPLICA -> "make it read-only, because writes on a replica become errant transactions";
             case UNCONFIRMED_PROMOTION -> "if it is, repoint the other replicas to it, or publish it";
-            case UNCONFIRMED_MASTER -> "find the server with the newest writes, make it the only writable one, and publish it; for "
-                    + server + ", with " + Commands.publish(alias, server);
+            case UNCONFIRMED_MASTER -> "find the server with the newest writes, make it the only writable one, and publish it; if that is "
+                    + server + ", run " + Commands.publish(alias, server);
             case STALE_WRITABLE_SERVER -> "make that server read-only, or stop it if that hangs, then promote an up-to-date replica";
             case REPLICA_PROBE_FAILED -> "fix the error; until then, the replica cannot be promoted";
             case DEAD_REPLICA -> "start it; if it is gone for good, run " + remove;

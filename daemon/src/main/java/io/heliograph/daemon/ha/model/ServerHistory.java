@@ -78,10 +78,15 @@ public record ServerHistory(
         return silenceMillis >= SILENT_AFTER_MILLIS;
     }
 
-    /** The same history, with the newest {@link #written} of other nodes' histories. The ages stay as they are. */
-    public ServerHistory withWrittenOf(Collection<ServerHistory> others) {
+    /** Takes {@link #written} from the node that last saw the server writable, if one has. The ages stay as they are. */
+    public ServerHistory withLastWritableStatusFrom(Collection<ServerHistory> others) {
+        // a status that comes from the Raft log has no id
+        List<ServerHistory> seen = others.stream()
+                .filter(other ->
+                        other.aliveMillis < NEVER && !other.written.id().isEmpty())
+                .toList();
         return new ServerHistory(
-                latest(others, ServerHistory::aliveMillis).written,
+                seen.isEmpty() ? written : latest(seen, ServerHistory::aliveMillis).written,
                 received,
                 aliveMillis,
                 sentMillis,

@@ -107,7 +107,7 @@ public record Conditions(
             if (RESTRICTIONS.contains(blocker.kind())
                     && !cluster.isChangingMaster()
                     && !blockerOfMaster().equals(Optional.of(blocker))) {
-                // after resume, the leader would take the last published master for the real one
+                // do not offer resume, after which the leader would take the unconfirmed master for the real one
                 boolean isUnconfirmed = diagnosis.verdict().condition() == Condition.UNCONFIRMED_MASTER;
                 all.add(new ActiveCondition(
                         Condition.FAILOVER_UNAVAILABLE,

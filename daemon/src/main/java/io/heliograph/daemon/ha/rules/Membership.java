@@ -97,7 +97,7 @@ public final class Membership {
         return known;
     }
 
-    /** Whether the members in the Raft log are out of date: one has joined, left, restarted or lost transactions, or the master's position lacks those of its predecessor. */
+    /** Whether the members in the Raft log are out of date: one has joined, left, restarted or lost transactions, or a former master's GTIDs are missing. */
     public static boolean mustRemember(Map<HostPort, ServerStatus> known, Map<HostPort, ServerStatus> before) {
         return !known.keySet().equals(before.keySet())
                 || known.entrySet().stream().anyMatch(each -> {
@@ -106,18 +106,22 @@ public final class Membership {
                     return !old.runId().equals(now.runId())
                             || old.starts() > now.starts()
                             || !now.executed().contains(old.position())
-                            || (now.isWritable()
-                                    && now.sources().isEmpty()
-                                    && !old.position().contains(fromFormerMasters(now, known.values())));
+                            || lacksGtidsOfFormerMasters(old.position(), now, known.values());
                 });
     }
 
-    /** The part of a master's position that originated on other members. Without it in the log, nodes that start after its death take that for errant. */
-    private static GtidSet fromFormerMasters(ServerStatus master, Collection<ServerStatus> members) {
-        return members.stream()
-                .filter(other -> !other.id().equals(master.id()) && !other.isWritable())
-                .map(other -> master.position().of(other.id()))
-                .reduce(GtidSet.NONE, GtidSet::union);
+    /**
+     * Whether the log lacks GTIDs that a master has from other members. Unless the log has them, a node that starts after the master's death reports
+     * them as errant. False for a position that is too long for the log, because no commit would help.
+     */
+    private static boolean lacksGtidsOfFormerMasters(
+            GtidSet logged, ServerStatus server, Collection<ServerStatus> members) {
+        return server.isWritable()
+                && server.sources().isEmpty()
+                && members.stream()
+                        .filter(other -> !other.id().equals(server.id()))
+                        .anyMatch(other -> !logged.contains(server.position().of(other.id())))
+                && server.position().toString().length() <= KnownServer.MAX_POSITION;
     }
 
     /** Whether neither the nodes nor replicas reach the published master, or another server has its address. */

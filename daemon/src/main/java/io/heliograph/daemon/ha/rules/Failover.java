@@ -199,7 +199,23 @@ final class Failover {
                 .flatMap(server -> stopReceiver(server).stream())
                 .toList();
         round.attempt().receiversStopped.observe(round.sample(), stops.isEmpty());
-        return stops;
+        return Stream.concat(stops.stream(), disableAcksOfStoppedReplicas().stream())
+                .toList();
+    }
+
+    /**
+     * Such a replica can keep the old master as its source for long, and would acknowledge its commits if someone started it. A failure does not hold
+     * the failover back. Only lossless automatic failover turns the ACKs on again.
+     */
+    private List<Action> disableAcksOfStoppedReplicas() {
+        return reachableReplicas()
+                .filter(server -> cluster.policy().isLossless()
+                        && master.equals(round.at(server).source())
+                        && !Replicas.isReceiverStarted(round.at(server))
+                        && round.at(server).server().isSemiSyncReplica()
+                        && round.attempt().errorOf(server).isEmpty())
+                .flatMap(server -> Round.run(server, new Operation.StopReceiver(false)).stream())
+                .toList();
     }
 
     /** A candidate replicates from a donor only for a moment. */

@@ -296,6 +296,25 @@ class RolesScenarioTest extends Scenario {
         assertThat(sim.status().command()).endsWith("--force");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_stopped_replica_stays_below_the_old_master_and_is_started_then_it_acknowledges_nothing(String version) {
+        start(Setup.semiSync(version, 3));
+        last.stopReplication();
+        sim.run(2_000);
+        db2.purgeBinaryLogs();
+        Runnable heal = isolateMasterWithApplication();
+        expectMaster(db2);
+        expectCompletion();
+        assertThat(last.source()).isSameAs(db1);
+
+        sim.network.cut(List.of(0, 1, 2), List.of(Network.host(db1)));
+        heal.run();
+        last.startReplication();
+
+        sim.expectAlways("db3 sends no ACKs", 10_000, () -> !last.isAcknowledging());
+    }
+
     @Test
     void when_a_new_leader_cannot_read_the_purged_transactions_then_a_replica_that_needs_them_still_waits() {
         failOver(Setup.semiSync(MARIADB, 3));

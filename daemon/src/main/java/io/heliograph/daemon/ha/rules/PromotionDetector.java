@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.rules;
 
+import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.ConditionText;
@@ -302,18 +303,21 @@ public final class PromotionDetector {
                 : last;
     }
 
-    /** The recorded position of a replica, without what it has received from its new source. A source refuses a replica that is ahead of it. */
+    /** The recorded position of a replica, without what it has received from its new source. A source refuses a replica that is ahead of it, except on MySQL. */
     private GtidSet beforeRepointing(HostPort replica, HostPort source) {
         GtidSet recorded = last(replica, ServerStatus.UNKNOWN).position();
         GtidSet inherited =
                 recorded.subtract(recorded.of(view.get(source).server().id()));
-        if (view.get(replica).isConnected()) {
-            return inherited.isEmpty() ? recorded : inherited;
-        }
-        // no source has accepted this replica, and the recorded position can be hours old
+        ServerStatus status = view.get(source).server();
         GtidSet current = view.get(replica).server().position();
-        return recorded.union(
-                current.subtract(current.of(view.get(source).server().id())));
+        // the recorded position can be hours old
+        GtidSet notFromSource = current.subtract(current.of(status.id()));
+        if (!view.get(replica).isConnected()) {
+            return recorded.union(notFromSource);
+        }
+        boolean mayBeAhead = status.timeline() == 0 && Flavor.ofId(status.id()).servesDivergedReplicas();
+        GtidSet required = mayBeAhead ? inherited.union(notFromSource) : inherited;
+        return required.isEmpty() ? recorded : required;
     }
 
     /** The more recent of a server's remembered status and its status in the Raft log. */

@@ -678,6 +678,24 @@ class AccidentScenarioTest extends OtherToolsScenario {
         expectPublished(db(2));
     }
 
+    /** The Raft log has older positions than the backup. MySQL serves a replica that is ahead of it. */
+    @Test
+    void when_a_replica_is_repointed_to_a_recent_backup_that_lacks_its_transactions_then_that_is_not_published() {
+        start(cluster(MYSQL, 3));
+        db(2).restart(true); // the log records the positions again
+        await(10);
+        Backup backup = db(3).backUp();
+        await(10);
+        db(1).beginReadOnly();
+        await(2);
+        tools.restore(db(3), backup);
+        await(2);
+        tools.repoint(db(2), db(3));
+        await(20);
+
+        expectPublished(db(1));
+    }
+
     @Test
     void when_a_hook_reports_a_writable_replica_that_is_reconnecting_to_the_master_then_it_is_not_published() {
         startWithWritableReplica(MARIADB, 3);

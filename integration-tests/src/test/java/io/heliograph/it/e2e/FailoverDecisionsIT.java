@@ -40,16 +40,19 @@ class FailoverDecisionsIT extends ReparentFixture {
         }
     }
 
-    /** Enables automatic failover with these settings, and with server 2 as the preferred candidate. */
-    private void enableAutoFailover(Map<String, Object> settings) {
+    /** Enables automatic failover with these settings, and with server 2 as the preferred candidate. Returns the warnings. */
+    private String enableAutoFailover(Map<String, Object> settings) {
         Map<String, Object> body = new HashMap<>(settings);
         body.put("autoFailover", true);
         body.put("prefer", List.of(address(2)));
+        StringBuilder warnings = new StringBuilder();
         await("automatic failover").atMost(SOON).pollDelay(Duration.ZERO).untilAsserted(() -> {
             JsonResponse response = group.awaitLeader().patch("/v1/clusters/orders", body);
             assertThat(response.status()).as(response.toString()).isEqualTo(200);
+            warnings.append(response.body().path("warnings"));
         });
         awaitReady(2);
+        return warnings.toString();
     }
 
     private void write(int server) throws SQLException {
@@ -212,7 +215,8 @@ class FailoverDecisionsIT extends ReparentFixture {
     void when_a_delayed_replica_is_one_transaction_ahead_then_the_other_one_is_promoted_within_the_limit()
             throws Exception {
         delayThirdServer();
-        enableAutoFailover(Map.of("maxDataLoss", "30s", "noPromote", List.of(address(3))));
+        assertThat(enableAutoFailover(Map.of("maxDataLoss", "30s", "noPromote", List.of(address(3)))))
+                .contains(address(3) + " needs ", "which you must set yourself");
 
         // the leader promotes no replica that it has seen stopped, until the operator starts that again
         runInShell("heliograph pause orders --for 1h");

@@ -54,10 +54,7 @@ public final class SetupCheck {
                 warnings.add(RebuildText.addedWritable(cluster.alias(), server));
             }
             // while any replica is connected, the master does not count as dead
-            if (status.isDelayed()
-                    && status.hasLongNetTimeout()
-                    && status.mustDrainForTimeouts()
-                    && !isAccepted(cluster, next, server)) {
+            if (needsManualSetup(server) && status.hasLongNetTimeout() && !isAccepted(cluster, next, server)) {
                 problems.add(Blocker.about(
                         Blocker.Kind.REPLICATION_SETTINGS,
                         server,
@@ -143,6 +140,11 @@ public final class SetupCheck {
                 .orElse(PreflightText.ACCEPT_DATA_LOSS);
         problems.add(
                 new Blocker(Blocker.Kind.ASYNCHRONOUS, PreflightText.tooFewAcks(ackReplicas.size(), needed, advice)));
+    }
+
+    /** Whether a server needs timeouts that the leader will never set: a delayed MariaDB replica would lose its relay log. */
+    public boolean needsManualSetup(HostPort server) {
+        return status(server).isDelayed() && status(server).mustDrainForTimeouts();
     }
 
     /** The unmet requirements. */

@@ -19,6 +19,7 @@ import io.heliograph.daemon.db.client.ServerRequest;
 import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.explain.RebuildText;
+import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -429,8 +430,9 @@ public final class ReparentPlanner {
         Map<HostPort, String> before = check.missingSettings();
         // during a pause, or on a server in maintenance, the leader changes little
         boolean isPaused = state.get().pausedUntil(cluster) > System.currentTimeMillis();
-        Predicate<HostPort> isAwaited =
-                server -> !isPaused && !cluster.isInMaintenance(server, System.currentTimeMillis());
+        Predicate<HostPort> isAwaited = server -> !isPaused
+                && !cluster.isInMaintenance(server, System.currentTimeMillis())
+                && !check.needsManualSetup(server);
         boolean isFirst = !SetupCheck.isAccepted(cluster, next, cluster.master().address());
         long end = System.nanoTime() + SETUP_TIMEOUT.toNanos();
         Map<HostPort, String> missing = before;
@@ -446,8 +448,10 @@ public final class ReparentPlanner {
         }
         List<String> changes = new ArrayList<>();
         List<String> warnings = new ArrayList<>(check.warnings());
-        missing.forEach((server, settings) ->
-                warnings.add(server + " still needs " + settings + "; the leader sets that as soon as it safely can"));
+        missing.forEach((server, settings) -> warnings.add(
+                check.needsManualSetup(server)
+                        ? server + " " + ServerClauses.delayedNeedsSettings(settings)
+                        : server + " still needs " + settings + "; the leader sets that as soon as it safely can"));
         for (HostPort server : before.keySet()) {
             if (!missing.containsKey(server)) {
                 changes.add(server + ": set " + before.get(server));

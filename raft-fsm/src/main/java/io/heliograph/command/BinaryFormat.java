@@ -131,6 +131,7 @@ public final class BinaryFormat {
             out.writeInt(each.starts());
             out.writeInt(each.timeline());
             writeString(out, each.position());
+            writeString(out, each.gtidHistory());
         }
     }
 
@@ -142,8 +143,8 @@ public final class BinaryFormat {
         return readItems(
                 in,
                 count,
-                unused ->
-                        new KnownServer(readHostPort(in), readString(in), in.readInt(), in.readInt(), readString(in)));
+                unused -> new KnownServer(
+                        readHostPort(in), readString(in), in.readInt(), in.readInt(), readString(in), readString(in)));
     }
 
     /** Writes a byte, 0 for none, then the rest. */

@@ -9,14 +9,18 @@ import io.heliograph.net.HostPort;
  * @param runId identifies its process: the start time by the server's own clock
  * @param starts counts the starts on the same data directory; 0 if unknown
  * @param timeline the PostgreSQL timeline; 0 for MySQL
- * @param position its GTID set as text; empty if unknown, or longer than 4,000 characters
+ * @param position its GTID set as text; empty if unknown, or longer than {@link #MAX_GTID_SET_LENGTH}
+ * @param gtidHistory likewise, MariaDB's {@code gtid_binlog_state} and {@code gtid_slave_pos}, which also have the transactions of earlier masters;
+ *     empty for other databases
  */
-public record KnownServer(HostPort server, String runId, int starts, int timeline, String position) {
+public record KnownServer(
+        HostPort server, String runId, int starts, int timeline, String position, String gtidHistory) {
 
-    /** The longest {@link #position}, in characters. */
-    public static final int MAX_POSITION = 4_000;
+    /** The longest {@link #position} or {@link #gtidHistory}, in characters. */
+    public static final int MAX_GTID_SET_LENGTH = 4_000;
 
     public KnownServer {
-        position = position.length() > MAX_POSITION ? "" : position;
+        position = position.length() > MAX_GTID_SET_LENGTH ? "" : position;
+        gtidHistory = gtidHistory.length() > MAX_GTID_SET_LENGTH ? "" : gtidHistory;
     }
 }

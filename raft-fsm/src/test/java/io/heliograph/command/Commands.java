@@ -145,7 +145,7 @@ final class Commands {
                 new SetKnown(
                         "orders",
                         1_099_511_627_778L,
-                        List.of(new KnownServer(IPV4.address(), "1700000000", 12, 3, "7:1-9"))));
+                        List.of(new KnownServer(IPV4.address(), "1700000000", 12, 3, "7:1-9", "6:1-4"))));
         examples.put(
                 "command-set-detected-master",
                 new SetDetectedMaster(
@@ -392,7 +392,9 @@ final class Commands {
                 SetKnown.class,
                 Combinators.combine(names(), Arbitraries.longs(), addresses(), Arbitraries.integers())
                         .as((alias, revision, server, timeline) -> new SetKnown(
-                                alias, revision, List.of(new KnownServer(server, alias, timeline, timeline, alias)))),
+                                alias,
+                                revision,
+                                List.of(new KnownServer(server, alias, timeline, timeline, alias, alias)))),
                 BlankMaster.class,
                 Combinators.combine(names(), Arbitraries.longs(), Arbitraries.longs())
                         .as(BlankMaster::new),

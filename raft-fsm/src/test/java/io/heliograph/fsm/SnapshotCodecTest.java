@@ -64,7 +64,9 @@ class SnapshotCodecTest {
         HostPort replica = HostPort.parse("db6:3306");
         m.done(m.configure("orders", new ClusterSettings(Monitoring.Kind.MYSQL, List.of(from, replica))));
         m.done(new Command.SetKnown(
-                "orders", revision(m), List.of(new KnownServer(replica, "1700000000", 12, 0, "0-1:1-9"))));
+                "orders",
+                revision(m),
+                List.of(new KnownServer(replica, "1700000000", 12, 0, "0-1:1-9", "0-1:1-9,0-2:1-4"))));
         SemiSync semiSync = new SemiSync(List.of(replica), 1, 10_000);
         FailoverPolicy policy = new FailoverPolicy(
                 FailoverPolicy.Mode.AUTOMATIC,

@@ -59,7 +59,7 @@ class StateMachineConfigurationTest {
         expectReported(new Command.Pause("", null, 2_000, 1_000, ""));
         expectReported(new Command.Pause("orders", DB2, 2_000, 1_000, "patch"));
         expectReported(new Command.Pause("orders", DB2, 0, 1_000, ""));
-        m.done(new Command.SetKnown("orders", revision(), List.of(new KnownServer(DB1, "run", 1, 0, ""))));
+        m.done(new Command.SetKnown("orders", revision(), List.of(new KnownServer(DB1, "run", 1, 0, "", ""))));
         expectReported(new Command.Acknowledge("orders", DB1));
         expectReported(new Command.Rejoin("orders", DB2, DB1));
         expectReported(new Command.SetAlias("users", "people", Machine.PREFIX, 1_000));
@@ -93,7 +93,7 @@ class StateMachineConfigurationTest {
         m.configurationChanges.clear();
 
         for (Command routine : List.of(
-                new Command.SetKnown("orders", revision(), List.of(new KnownServer(DB1, "run", 1, 0, ""))),
+                new Command.SetKnown("orders", revision(), List.of(new KnownServer(DB1, "run", 1, 0, "", ""))),
                 new Command.SetRoleState(
                         "orders",
                         revision(),

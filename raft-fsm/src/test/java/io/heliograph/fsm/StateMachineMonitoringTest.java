@@ -35,7 +35,7 @@ class StateMachineMonitoringTest {
                 "orders",
                 revision(),
                 Stream.of(servers)
-                        .map(server -> new KnownServer(server, "1", 1, 0, ""))
+                        .map(server -> new KnownServer(server, "1", 1, 0, "", ""))
                         .toList());
     }
 
@@ -79,8 +79,8 @@ class StateMachineMonitoringTest {
 
     @Test
     void when_servers_are_known_then_only_an_acknowledgement_or_a_new_master_drops_their_identity() {
-        KnownServer master = new KnownServer(DB1, "1", 1, 0, "0-1:1-9");
-        KnownServer replica = new KnownServer(DB2, "2", 1, 0, "0-1:1-8");
+        KnownServer master = new KnownServer(DB1, "1", 1, 0, "0-1:1-9", "");
+        KnownServer replica = new KnownServer(DB2, "2", 1, 0, "0-1:1-8", "");
         m.done(new Command.SetKnown("orders", revision(), List.of(replica, master)));
         assertThat(cluster().monitoring().orElseThrow().known()).containsExactly(master, replica);
         assertThat(cluster().monitoring().orElseThrow().lastReplicas()).containsExactly(DB2);

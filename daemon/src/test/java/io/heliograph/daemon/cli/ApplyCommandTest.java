@@ -268,7 +268,7 @@ class ApplyCommandTest {
         node.setPolicy(FailoverPolicy.lossless(new SemiSync(List.of(DB1, DB2), 1, 1), List.of()));
         done("publish orders db2:3306");
         node.commit(new Command.SetKnown(
-                "orders", orders().revision().value(), List.of(new KnownServer(DB1, "run", 1, 0, "0-1-1"))));
+                "orders", orders().revision().value(), List.of(new KnownServer(DB1, "run", 1, 0, "0-1-1", ""))));
 
         done("pause orders --for 1h");
         done("maintenance db3:3306 --for 1h");

@@ -186,6 +186,35 @@ class FailoverDecisionsIT extends ReparentFixture {
         assertThat(query(2, "select count(*) from notes")).isEqualTo("1");
     }
 
+    @Test
+    void when_every_node_starts_after_the_master_has_died_then_a_former_master_that_has_applied_nothing_is_promoted()
+            throws Exception {
+        group.awaitLeader()
+                .patch("/v1/clusters/orders", Map.of("removeServers", List.of(address(3))))
+                .orThrow();
+        databases.server(3).stop();
+        write(1);
+        switchover(Map.of("candidate", address(2))).orThrow();
+        awaitReparentDone(group.awaitLeader());
+        try (Connection backup = connect(1);
+                Statement statement = backup.createStatement()) {
+            statement.execute("lock table notes read");
+            write(2);
+            awaitCondition("none", SEVERAL_ROUNDS);
+            databases.server(2).stop();
+            // meanwhile, the leader records the master's last position, which no longer names server 1
+            awaitCondition("dead-master", SEVERAL_ROUNDS);
+            group.nodes().forEach(HeliographNode::kill9);
+            group.startAll();
+
+            assertThat(failoverBlockers()).isEqualTo("[]");
+        }
+        failover(Map.of()).orThrow();
+
+        awaitMaster(1);
+        assertThat(query(1, "select count(*) from notes")).isEqualTo("2");
+    }
+
     // ---- data loss
 
     private void delayThirdServer() throws SQLException {

@@ -719,7 +719,8 @@ final class Monitor {
                 status.runId(),
                 status.starts(),
                 status.timeline(),
-                status.position().toString())));
+                status.position().toString(),
+                status.history().toString())));
         commit(
                 progress,
                 new Command.SetKnown(cluster.alias(), cluster.revision().value(), servers),

@@ -39,10 +39,12 @@ public final class ErrantTransactions {
                 errant = errant.subtract(view.get(master).history().written().executed());
             }
             for (KnownServer known : monitoring.known()) {
-                // use the GTID sets in the Raft log too, because a server may be down
+                // use the GTID sets in the Raft log too, because a server may be down. Only the master's history
+                // counts: that of a replaced one can list transactions that the cluster has lost
                 errant = errant.isEmpty() || Replicas.isDownstreamOf(known.server(), server, view)
                         ? errant
-                        : errant.subtract(GtidSet.parse(known.position()));
+                        : errant.subtract(GtidSet.parse(known.position()))
+                                .subtract(GtidSet.parse(known.server().equals(master) ? known.gtidHistory() : ""));
             }
             return probe.withErrant(errant);
         });

@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The members of a cluster's replication topology, and the state of its published master. The members are the master, and the servers that
@@ -90,9 +91,10 @@ public final class Membership {
         monitoring.lastReplicas().forEach(server -> known.put(server, ServerStatus.UNKNOWN));
         for (KnownServer each : monitoring.known()) {
             GtidSet position = GtidSet.parse(each.position());
+            GtidSet history = GtidSet.parse(each.gtidHistory());
             known.put(
                     each.server(),
-                    ServerStatus.of("", each.runId(), each.starts(), each.timeline(), position, GtidSet.NONE));
+                    ServerStatus.of("", each.runId(), each.starts(), each.timeline(), position, history));
         }
         return known;
     }
@@ -106,13 +108,13 @@ public final class Membership {
                     return !old.runId().equals(now.runId())
                             || old.starts() > now.starts()
                             || !now.executed().contains(old.position())
-                            || lacksGtidsOfFormerMasters(old.position(), now, known.values());
+                            || lacksGtidsOfFormerMasters(old.executed(), now, known.values());
                 });
     }
 
     /**
      * Whether the log lacks GTIDs that a master has from other members. Unless the log has them, a node that starts after the master's death reports
-     * them as errant. False for a position that is too long for the log, because no commit would help.
+     * them as errant. False for GTID sets that are too long for the log, because no commit would help.
      */
     private static boolean lacksGtidsOfFormerMasters(
             GtidSet logged, ServerStatus server, Collection<ServerStatus> members) {
@@ -120,8 +122,10 @@ public final class Membership {
                 && server.sources().isEmpty()
                 && members.stream()
                         .filter(other -> !other.id().equals(server.id()))
-                        .anyMatch(other -> !logged.contains(server.position().of(other.id())))
-                && server.position().toString().length() <= KnownServer.MAX_POSITION;
+                        .anyMatch(other ->
+                                !logged.contains(server.allTransactions().of(other.id())))
+                && Stream.of(server.position(), server.history())
+                        .allMatch(gtids -> gtids.toString().length() <= KnownServer.MAX_GTID_SET_LENGTH);
     }
 
     /** Whether neither the nodes nor replicas reach the published master, or another server has its address. */
@@ -217,7 +221,7 @@ public final class Membership {
      * repaired the cluster.
      */
     private boolean isRepaired() {
-        GtidSet had = known.getOrDefault(published, ServerStatus.UNKNOWN).executed();
+        GtidSet had = known.getOrDefault(published, ServerStatus.UNKNOWN).position();
         return !isSameServer
                 && !master.server().executed().isEmpty()
                 && !had.isUnrelatedTo(master.server().executed())
@@ -244,7 +248,8 @@ public final class Membership {
             ServerHistory history = view.get(server).history();
             ServerStatus last =
                     history.aliveMillis() < history.receivedMillis() ? history.written() : history.received();
-            return last.runId().equals(before.runId()) ? last : before;
+            // the nodes that have seen the newest status may all have restarted
+            return last.runId().equals(before.runId()) && last.executed().contains(before.position()) ? last : before;
         });
         return next;
     }

@@ -255,23 +255,48 @@ class ReportedDefectsTest extends Scenario {
     }
 
     @ParameterizedTest
-    @CsvSource({MARIADB + ", false", MYSQL + ", false", MYSQL + ", true"})
+    @CsvSource({MARIADB + ", false", MARIADB + ", true", MYSQL + ", false", MYSQL + ", true"})
     void when_the_leader_starts_after_the_master_died_then_the_transactions_of_a_former_master_are_not_errant(
             String version, boolean doAllNodesRestart) {
-        start(Setup.semiSync(version, 2));
-        db1.setApplierBlocked(version.equals(MARIADB)); // so that its position stays one of its own GTIDs
-        heliograph("switchover orders");
-        expectMaster(db2);
+        startAndSwitchOverWithBlockedApplier(version);
         sim.run(8_000);
-        SimNode leader = sim.leader();
 
-        db2.kill();
-        (doAllNodesRestart ? sim.nodes : List.of(leader)).forEach(SimNode::restart);
-        sim.log.elect(leader);
+        killMasterAndRestartNodes(doAllNodesRestart);
 
         sim.expect("the failover begins", 10_000, () -> sim.cluster().isDemoting() || sim.master() == db1);
         db1.setApplierBlocked(false);
         expectMaster(db1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({MARIADB + ", false", MARIADB + ", true", MYSQL + ", false"})
+    void when_all_nodes_start_after_the_master_died_then_a_manual_failover_to_the_former_master_needs_no_force(
+            String version, boolean isInMaintenance) {
+        startAndSwitchOverWithBlockedApplier(version);
+        sim.operator.pause(isInMaintenance ? db2 : null, HOUR); // null pauses the cluster
+        sim.run(8_000);
+
+        killMasterAndRestartNodes(true);
+        sim.run(6_000);
+
+        assertThat(sim.master()).isSameAs(db2);
+        heliograph("failover orders");
+        db1.setApplierBlocked(false);
+        expectMaster(db1);
+    }
+
+    private void startAndSwitchOverWithBlockedApplier(String version) {
+        start(Setup.semiSync(version, 2));
+        db1.setApplierBlocked(version.equals(MARIADB)); // so that its position stays one of its own GTIDs
+        heliograph("switchover orders");
+        expectMaster(db2);
+    }
+
+    private void killMasterAndRestartNodes(boolean doAllNodesRestart) {
+        SimNode leader = sim.leader();
+        db2.kill();
+        (doAllNodesRestart ? sim.nodes : List.of(leader)).forEach(SimNode::restart);
+        sim.log.elect(leader);
     }
 
     @Test

@@ -672,7 +672,9 @@ final class ClusterController {
         ProbeResult probe = view.get(master);
         boolean isReachable = probe.isReachable();
         boolean isDead = isFresh(current.lastRound, ROUND_TTL) && hasBeenDeadLongEnough(cluster, view);
-        boolean isReadOnly = !probe.writable() && phase(cluster) != Reparent.Phase.PROMOTING;
+        // until its first round, a node that has just started cannot tell what a restarted master has lost
+        boolean isReadOnly =
+                !probe.writable() && phase(cluster) != Reparent.Phase.PROMOTING && current.lastRound != null;
         if (!cluster.policy().isAutomatic() || !(isReachable ? isReadOnly : isDead)) {
             return Optional.empty();
         } else if (cluster.isDemoting()) {
@@ -1074,8 +1076,8 @@ final class ClusterController {
     }
 
     /**
-     * This node's probes. If it has never seen the master writable, the master's last status comes from its peers: without that, the transactions of a
-     * former master would pass for errant.
+     * This node's probes. If it has never seen the master writable, the master's last status comes from its peers: the Raft log has no server id, and
+     * its position can be hours old.
      */
     private ClusterView ownView(RegisteredCluster cluster) {
         ClusterView view = Replicas.view(cluster, probes.report(alias));

@@ -81,12 +81,14 @@ final class Publication {
     /** A master that has lost transactions reuses their GTIDs. A replica that has the lost ones would then skip the new ones, and show no sign of it. */
     private RoleState withPossibleDivergence(RoleState state) {
         ServerStatus status = round.at(master).server();
+        // a leader that has just started has only this, from its peers
+        GtidSet written = round.probes().get(old).history().written().position();
         RoleState next = state;
         for (HostPort server : round.servers()) {
             ServerHistory history = round.probes().get(server).history();
             GtidSet lost = round.loss()
                     .transactions(status)
-                    .union(history.received().position().subtract(status.executed()))
+                    .union(written.union(history.received().position()).subtract(status.executed()))
                     .of(status.id());
             if (master.equals(old) && Replicas.isOutOfServiceNonMember(cluster, server)) {
                 GtidSet received =

@@ -145,8 +145,10 @@ class LossScenarioTest extends Scenario {
                 .isEqualTo(db1.missingOn(sim.master()).size());
     }
 
-    @Test
-    void when_a_master_reuses_gtids_that_a_replica_has_while_that_is_down_then_the_replica_is_suspect() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_a_master_reuses_gtids_that_a_replica_has_while_that_is_down_then_the_replica_is_suspect(
+            boolean doesLeaderRestart) {
         start(Setup.asynchronous(MARIADB, 3));
         Runnable reconnect = cutFromMaster(db2);
         sim.applications.isIdle = true;
@@ -155,6 +157,11 @@ class LossScenarioTest extends Scenario {
         sim.run(2_000);
         last.kill();
         db1.restore(afterTheCrash);
+        if (doesLeaderRestart) {
+            SimNode leader = sim.leader();
+            leader.restart();
+            sim.log.elect(leader);
+        }
         reconnect.run();
         sim.applications.isIdle = false;
         expectMaster(db1);

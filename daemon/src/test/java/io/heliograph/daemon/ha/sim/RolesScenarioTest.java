@@ -316,6 +316,19 @@ class RolesScenarioTest extends Scenario {
     }
 
     @Test
+    void when_the_acks_of_a_stopped_replica_cannot_be_turned_off_then_the_failover_does_not_wait() {
+        start(Setup.semiSync(MARIADB, 3));
+        last.stopReplication();
+        sim.run(2_000);
+        sim.interference =
+                (server, statement) -> server == last ? Simulation.Interference.ERROR : Simulation.Interference.NONE;
+
+        db1.kill();
+
+        sim.expect("db2 is published", 10_000, () -> sim.master() == db2);
+    }
+
+    @Test
     void when_a_new_leader_cannot_read_the_purged_transactions_then_a_replica_that_needs_them_still_waits() {
         failOver(Setup.semiSync(MARIADB, 3));
         sim.run(15_000);

@@ -215,7 +215,7 @@ public final class MySqlAdmin implements AutoCloseable {
     }
 
     /**
-     * Removes the replication source, enables semi-sync as a master, and makes the server writable. {@code docs/how-to/switchover.md} lists
+     * Removes the replication source, enables semi-sync as a master, and makes the server writable. {@code docs/design/failover.md} lists
      * the variables that this sets.
      *
      * @param requiredAcks the number of ACKs that a commit needs; 0 for asynchronous replication

@@ -270,11 +270,17 @@ public final class PromotionDetector {
             return false;
         }
         boolean isPromoted = members.isMember(server) && history(server).changedMillis() <= lastWritableMillis;
-        return lastWritableMillis < ServerHistory.NEVER
-                ? master.history().repointedMillis() < lastWritableMillis || (master.receiving() && isPromoted)
-                // after a restart of all nodes, the time of the repointing is unknown
-                : master.receiving()
-                        && members.others(other -> view.get(other).writable()).size() == 1;
+        String idAsMaster = master.history().written().id();
+        boolean hasNewId =
+                !idAsMaster.isEmpty() && !idAsMaster.equals(master.server().id());
+        // the time of the repointing is unknown after a restart of all nodes, or a rebuild that changed the master's id
+        boolean isTimeUnknown = lastWritableMillis >= ServerHistory.NEVER || (hasNewId && members.isMember(server));
+        boolean isOnlyWritable =
+                members.others(other -> view.get(other).writable()).size() == 1;
+        return (lastWritableMillis < ServerHistory.NEVER
+                        && (master.history().repointedMillis() < lastWritableMillis
+                                || (master.receiving() && isPromoted)))
+                || (isTimeUnknown && master.receiving() && isOnlyWritable);
     }
 
     /** Whether a server has the published master's data, as shown by its membership or its GTID set. */

@@ -696,6 +696,42 @@ class AccidentScenarioTest extends OtherToolsScenario {
         expectPublished(db(1));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_the_old_master_ends_a_long_split_brain_as_a_replica_then_its_source_is_published(boolean hasNewId) {
+        start(cluster(MYSQL, 3));
+        tools.promote(db(2));
+        tools.repoint(db(3), db(2));
+        await(30);
+
+        if (hasNewId) {
+            db(1).restartWithId(9);
+        }
+        db(1).beginReadOnly();
+        db(1).copyFrom(db(2));
+        tools.repoint(db(1), db(2));
+
+        expectPublished(db(2));
+    }
+
+    /** As when a virtual address moves to a replica of that copy. */
+    @Test
+    void when_a_server_with_another_id_at_the_masters_address_replicates_from_an_old_copy_then_that_is_not_published() {
+        start(cluster(MYSQL, 3));
+        tools.setIdle(db(1), true);
+        tools.setIdle(db(2), true);
+        await(2);
+        tools.detach(db(2));
+        await(70); // it is no longer a member
+
+        db(1).restartWithId(9);
+        db(1).beginReadOnly();
+        tools.repoint(db(1), db(2));
+        await(LONG);
+
+        assertThat(sim.master()).isSameAs(db(1));
+    }
+
     @Test
     void when_a_hook_reports_a_writable_replica_that_is_reconnecting_to_the_master_then_it_is_not_published() {
         startWithWritableReplica(MARIADB, 3);

@@ -311,9 +311,12 @@ public final class Roles {
     private RoleState withAmbiguousGtids(RoleState next, HostPort server) {
         GtidSet held = ErrantTransactions.ambiguousOn(next, server, at(server).server());
         String id = at(server).server().id();
-        GtidSet underSharedId = replicas().stream()
-                        .anyMatch(other ->
-                                !other.equals(server) && at(other).server().id().equals(id))
+        // until the new master is promoted, it counts as a replica of the old one, whose transactions then seem errant
+        boolean isComparable = !cluster.isChangingMaster() || cluster.isDemoting();
+        GtidSet underSharedId = isComparable
+                        && replicas().stream()
+                                .anyMatch(other -> !other.equals(server)
+                                        && at(other).server().id().equals(id))
                 ? at(server).errant()
                 : GtidSet.NONE;
         if (!held.contains(underSharedId)) {

@@ -54,6 +54,25 @@ class CandidateScenarioTest extends Scenario {
         expectMaster(sim.db(3));
     }
 
+    @Test
+    void when_the_old_master_has_a_twin_and_the_new_one_is_slow_then_its_transactions_are_not_errant() {
+        start(Setup.asynchronous(MYSQL, 3));
+        last.restartWithIdOf(db1);
+        sim.run(2_000);
+        sim.interference = (server, statement) -> server == db2 && statement.equals("stop replica")
+                ? Simulation.Interference.LOST_RESPONSE
+                : Simulation.Interference.NONE;
+
+        heliograph("switchover orders --candidate db2:3306");
+        sim.run(3_000);
+        sim.interference = (server, statement) -> Simulation.Interference.NONE;
+        expectMaster(db2, 40_000);
+        sim.run(5_000);
+
+        assertThat(has(db1, RoleState.Flag.ERRANT)).isFalse();
+        assertThat(db1.replicatesFrom(db2)).isTrue();
+    }
+
     /** Without writes, the stopped replica lacks nothing. */
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})

@@ -39,6 +39,12 @@ public final class Advice {
         return "it " + ServerClauses.IDENTITY_CHANGED + ", so " + text(Condition.IDENTITY_CHANGED, alias, server);
     }
 
+    /** For a server that seems to have been promoted, but cannot be published because it is recorded as incomplete. */
+    public static String acceptBeforePublish(String alias, HostPort server) {
+        return "it is recorded as incomplete; if its data is complete, run " + Commands.acceptServer(alias, server)
+                + " before you publish it";
+    }
+
     /**
      * Returns one clause in lower case, without a full stop; empty for {@link Condition#NONE}.
      *

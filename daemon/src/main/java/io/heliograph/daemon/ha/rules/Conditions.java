@@ -150,6 +150,10 @@ public record Conditions(
                                     RebuildText.blocked(server, wait.message()),
                                     wait.command()));
         }
+        if (diagnosis.verdict().condition() == Condition.UNCONFIRMED_PROMOTION
+                && server.equals(diagnosis.verdict().server())) {
+            return Optional.empty(); // do not advise erasing what may be the master
+        }
         boolean isIncomplete = roles.has(server, RoleState.Flag.INCOMPLETE);
         String message = RebuildText.failed(
                 server,

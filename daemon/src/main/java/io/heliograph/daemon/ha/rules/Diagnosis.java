@@ -245,6 +245,10 @@ public record Diagnosis(
                     condition == Condition.MASTER_UNMONITORED && view.results().anyMatch(ProbeResult::writable);
             return leadsAway ? unmonitored.withSeverity(Severity.CRITICAL) : unmonitored;
         }
+        if (condition == Condition.UNCONFIRMED_PROMOTION && cluster.roles().has(server, Flag.INCOMPLETE)) {
+            // a restored group may not know that its rebuild has finished
+            return shown(verdict, Advice.acceptBeforePublish(alias, server), "");
+        }
         if (isUnfilled(cluster, server, view)) {
             return shown(verdict, Advice.fill(alias, server), command(cluster, condition, server, view, millis));
         }

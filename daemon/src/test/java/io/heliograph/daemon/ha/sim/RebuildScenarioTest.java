@@ -413,6 +413,34 @@ class RebuildScenarioTest extends Scenario {
     }
 
     @Test
+    void when_an_old_snapshot_marks_the_master_as_incomplete_then_the_status_leads_to_its_publication() {
+        start(three(MYSQL));
+        rebuild(last);
+        expectErasure(last);
+        heliograph("abort orders --server db3:3306");
+        sim.run(5_000);
+        byte[] snapshot = sim.log.backup();
+        rebuild(last);
+        expectHealth();
+        sim.operator.prefer(last);
+        sim.run(5_000);
+        db1.kill();
+        expectMaster(last);
+        expectCompletion();
+
+        sim.operator.restore(snapshot);
+        db1.restart(true);
+        sim.run(10_000);
+
+        assertThat(sim.status().conditions()).noneMatch(each -> each.message().contains("rebuild orders db3:3306"));
+        assertThat(sim.status().message()).contains("heliograph acknowledge orders --server db3:3306");
+        heliograph("acknowledge orders --server db3:3306");
+        sim.run(2_000);
+        runShownCommand();
+        assertThat(sim.master()).isSameAs(last);
+    }
+
+    @Test
     void when_a_switchover_disconnects_the_backup_of_the_master_then_the_copy_starts_again() {
         start(three(MARIADB));
         sim.rebuilds.copyMillis = 8_000;

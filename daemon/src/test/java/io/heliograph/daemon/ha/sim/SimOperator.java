@@ -298,7 +298,11 @@ final class SimOperator {
 
     /** The operator first compares the data of a server that may have diverged, as the message demands. */
     private boolean acknowledge(@Nullable HostPort server) {
+        ActiveCondition worst = sim.status().worst();
+        // a promoted server is ahead of the published one, and the message asks only whether its data is complete
+        boolean isPromoted = worst.kind() == Condition.UNCONFIRMED_PROMOTION && Objects.equals(server, worst.server());
         boolean hasDiverged = server != null
+                && !isPromoted
                 && sim.cluster().roles().has(server, RoleState.Flag.MAY_HAVE_DIVERGED)
                 && sim.servers.get(server).hasMoreThan(sim.master());
         return !hasDiverged && commit(new Command.Acknowledge(ALIAS, server));

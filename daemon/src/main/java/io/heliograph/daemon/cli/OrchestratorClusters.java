@@ -29,6 +29,20 @@ final class OrchestratorClusters {
     /** The subject of a note that is about no single cluster. */
     private static final String ALL = "all clusters";
 
+    private static final List<String> HOOKS = List.of(
+            "OnFailureDetectionProcesses",
+            "PreFailoverProcesses",
+            "PreGracefulTakeoverProcesses",
+            "PostMasterFailoverProcesses",
+            "PostIntermediateMasterFailoverProcesses",
+            "PostFailoverProcesses",
+            "PostUnsuccessfulFailoverProcesses",
+            "PostGracefulTakeoverProcesses");
+
+    /** Settings that keep orchestrator from failing over, and that the file of clusters cannot express. */
+    private static final List<String> RESTRICTIONS =
+            List.of("PreventCrossRegionMasterFailover", "RecoveryIgnoreHostnameFilters");
+
     private final ApiClient api;
     private final JsonNode configuration;
     private final List<Pattern> neverPromoted;
@@ -82,7 +96,18 @@ final class OrchestratorClusters {
             }
         }
         noteGlobalState();
+        noteIfSet(HOOKS, "not carried over; set up hooks and notifications for these before the first switchover: ");
+        noteIfSet(RESTRICTIONS, "not carried over, so these no longer restrict a failover: ");
         return new OrchestratorImport.Result(ClustersFile.yaml(ClustersFile.document(clusters)), notes, Map.of(), null);
+    }
+
+    private void noteIfSet(List<String> keys, String text) {
+        List<String> set = keys.stream()
+                .filter(key -> setting(key).asBoolean() || !setting(key).isEmpty())
+                .toList();
+        if (!set.isEmpty()) {
+            note(ALL, text + String.join(", ", set));
+        }
     }
 
     private void noteGlobalState() {

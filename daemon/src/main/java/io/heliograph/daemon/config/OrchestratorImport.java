@@ -163,6 +163,9 @@ public final class OrchestratorImport {
         zookeeper(stores);
         if (!stores.isEmpty()) {
             file.put("stores", stores);
+            note(
+                    "drift",
+                    "alert keeps the nodes from undoing orchestrator's writes; remove it when orchestrator no longer writes to the stores");
         }
         noteHook();
         noteOtherKeys();
@@ -400,7 +403,7 @@ public final class OrchestratorImport {
             return;
         }
         String url = address.matches("https?://.*") ? address : scheme + "://" + address;
-        Map<String, Object> store = map("name", "consul", "type", "consul", "url", url);
+        Map<String, Object> store = map("name", "consul", "type", "consul", "url", url, "drift", "alert");
         if (!token.isEmpty()) {
             store.put("token-file", "consul.token");
             secrets.put("consul.token", token + "\n");
@@ -436,7 +439,7 @@ public final class OrchestratorImport {
         String servers = Stream.of(address.split("[, ]+"))
                 .map(server -> server.matches(".*:[0-9]+") ? server : server + ":2181")
                 .collect(Collectors.joining(","));
-        stores.add(map("name", "zookeeper", "type", "zookeeper", "connect", servers));
+        stores.add(map("name", "zookeeper", "type", "zookeeper", "connect", servers, "drift", "alert"));
     }
 
     /** Adds the note for setups in which orchestrator still performs failovers, and publishes the new master through a hook. */

@@ -91,6 +91,8 @@ class ImportConfigTest {
         assertThat(consul.datacenters()).isEqualTo(ConsulStore.ALL);
         assertThat(consul.tokenFile()).isEqualTo(directory.resolve("consul.token"));
         assertThat(((ZooKeeperStore) read.stores().get(1)).connect()).isEqualTo("srv-a:2181,srv-b:12181,srv-c:2181");
+        assertThat(read.stores())
+                .allSatisfy(store -> assertThat(store.options().drift()).isEqualTo(Configuration.DriftPolicy.ALERT));
         assertThat(TokenCommandTest.role(directory.resolve("tokens.yaml"), "ops.a good password"))
                 .isEqualTo(Role.ADMIN);
         assertThat(directory.resolve("consul.token")).hasContent("acl-secret");

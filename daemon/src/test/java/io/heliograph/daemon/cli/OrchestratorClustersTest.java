@@ -61,7 +61,8 @@ class OrchestratorClustersTest {
         Path configuration = Files.writeString(
                 directory.resolve("orchestrator.conf.json"),
                 """
-                {"PromotionIgnoreHostnameFilters":["^backup"],"RecoveryPeriodBlockSeconds":600,"PreventCrossDataCenterMasterFailover":true}""");
+                {"PromotionIgnoreHostnameFilters":["^backup"],"RecoveryPeriodBlockSeconds":600,"PreventCrossDataCenterMasterFailover":true,
+                "PreFailoverProcesses":["stonith"],"PostFailoverProcesses":[],"PreventCrossRegionMasterFailover":true}""");
         Path file = directory.resolve("clusters.yaml");
         try (FakeServer server = orchestrator()
                 .respondAt("/api/cluster/alias/solo", "[" + instance("db7", "dc1", "neutral", true) + "]")) {
@@ -88,6 +89,8 @@ class OrchestratorClustersTest {
                             "orders: the rule prefer_not of db5:3306",
                             "orders: same-dc-only needs the data centre of every server",
                             "orders: add auto-failover: true after",
+                            "before the first switchover: PreFailoverProcesses\n",
+                            "no longer restrict a failover: PreventCrossRegionMasterFailover\n",
                             "old:3306: skipped: it has no alias",
                             "solo: has no replica");
             assertThat(server.authorizations).containsOnly("Basic dTpw");

@@ -278,6 +278,7 @@ class DoctorCommandTest {
         assertThat(cnf.out().lines())
                 .contains("[mysqld]", "log_slave_updates = 1", "read_only = 1", "slave_net_timeout = 4")
                 .noneMatch(line -> line.contains("_enabled") || line.equals("log_bin"));
+        assertThat(cnf.out()).containsPattern("# Only with semi-sync .*\ninit_rpl_role");
         assertThat(cnf.err()).contains("restart " + two.address() + " for log_slave_updates");
         assertThat(run("doctor orders --cnf").err()).contains("needs no restart");
     }

@@ -451,7 +451,10 @@ public final class ReparentPlanner {
         missing.forEach((server, settings) -> warnings.add(
                 check.needsManualSetup(server)
                         ? server + " " + ServerClauses.delayedNeedsSettings(settings)
-                        : server + " still needs " + settings + "; the leader sets that as soon as it safely can"));
+                        : server + " still needs " + settings + "; the leader sets that "
+                                + (cluster.isInMaintenance(server, System.currentTimeMillis())
+                                        ? "when its maintenance ends"
+                                        : "as soon as it safely can")));
         for (HostPort server : before.keySet()) {
             if (!missing.containsKey(server)) {
                 changes.add(server + ": set " + before.get(server));

@@ -2,6 +2,7 @@ package io.heliograph.it.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
@@ -66,7 +67,6 @@ class MigrationIT {
             assertThat(master()).as("the preferred server").isEqualTo(address(2));
 
             assertThat(follow(steps.next())).contains("failover readiness: ready", "cooldown: 10m");
-            assertThat(steps.hasNext()).isFalse();
 
             await("orchestrator").atMost(SOON).until(() -> orchestrator.isConnectedTo(2));
             databases.server(2).stop();
@@ -75,7 +75,24 @@ class MigrationIT {
             await("the promotion").atMost(SOON).until(() -> databases
                     .query(promoted, "select @@read_only + 0")
                     .equals("0"));
+
+            assertRollbackBlocksNoCommit(steps.next(), promoted);
+            assertThat(steps.hasNext()).isFalse();
         }
+    }
+
+    private void assertRollbackBlocksNoCommit(String commands, int master) throws Exception {
+        await("the end of the failover").atMost(SOON).until(() -> group.awaitLeader()
+                .get("/v1/clusters/orders")
+                .orThrow()
+                .at("/lastOperation/phase")
+                .asText()
+                .equals("done"));
+        follow("sed -i '/auto-failover: true$/d' clusters.yaml");
+        follow(commands);
+        databases.server(master == 1 ? 3 : 1).stop();
+
+        assertTimeoutPreemptively(SOON, () -> databases.run(master, "create table after_rollback (i int)"));
     }
 
     /** Without the master's name, too, the statements are right; and with a second cluster in the file, no server executes them. */

@@ -684,7 +684,8 @@ final class History {
                 lists.add(committed);
             }
         });
-        if (lists.size() != 1 || time.now() < lastRemoval + SETTLED || node.isRestored()) {
+        // a removal is retried until its timeout, and its last attempt can then still be on its way
+        if (lists.size() != 1 || time.now() < lastRemoval + TIMEOUT.toNanos() + SETTLED || node.isRestored()) {
             return false;
         }
         Map<String, GroupMember> members = lists.get(0).members();

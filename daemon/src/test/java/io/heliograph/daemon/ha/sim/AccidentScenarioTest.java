@@ -719,9 +719,9 @@ class AccidentScenarioTest extends OtherToolsScenario {
     void when_a_server_with_another_id_at_the_masters_address_replicates_from_an_old_copy_then_that_is_not_published() {
         start(cluster(MYSQL, 3));
         tools.setIdle(db(1), true);
-        tools.setIdle(db(2), true);
         await(2);
         tools.detach(db(2));
+        tools.setIdle(db(2), true);
         await(70); // it is no longer a member
 
         db(1).restartWithId(9);

@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -476,17 +477,26 @@ class ApplyCommandTest {
         assertThat(clusters().waiting()).containsExactly("eu-new");
     }
 
+    /** Runs an action once, when at least ten clusters have been added. A batch of commands can add several at a time. */
+    private AtomicBoolean midway(Runnable action) {
+        AtomicBoolean hasRun = new AtomicBoolean();
+        node.state.machine().onChange(() -> {
+            if (clusters().waiting().size() >= 10 && hasRun.compareAndSet(false, true)) {
+                action.run();
+            }
+        });
+        return hasRun;
+    }
+
     @Test
     void when_an_election_interrupts_the_run_then_it_continues_afterwards() {
-        node.state.machine().onChange(() -> {
-            if (clusters().waiting().size() == 10) {
-                node.log.loseLeader();
-                CompletableFuture.runAsync(
-                        node.log::becomeLeader, CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS));
-            }
+        AtomicBoolean wasInterrupted = midway(() -> {
+            node.log.loseLeader();
+            CompletableFuture.runAsync(node.log::becomeLeader, CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS));
         });
         Run run = apply(IntStream.range(0, 100).mapToObj(i -> "c" + i + ": {}").collect(Collectors.joining(", ")));
         assertThat(run.out()).as(run.err()).contains("100 added");
+        assertThat(wasInterrupted).isTrue();
     }
 
     @Test
@@ -496,11 +506,7 @@ class ApplyCommandTest {
         assertThat(apply(file).exitCode()).isEqualTo(3);
 
         node.log.becomeLeader();
-        node.state.machine().onChange(() -> {
-            if (clusters().waiting().size() == 10) {
-                node.log.loseLeader();
-            }
-        });
+        midway(node.log::loseLeader);
         expectFailed(apply(file, "--timeout", Patience.seconds(2).toMillis() + "ms"), "c99: not attempted");
 
         node.log.becomeLeader();

@@ -138,6 +138,10 @@ final class ImportConfigCommand extends CliCommand {
         Tokens known = result.tokens();
         List<Path> files = new ArrayList<>(known == null ? List.of(target) : List.of(tokens, target));
         result.secrets().keySet().stream().sorted().map(target::resolveSibling).forEach(files::add);
+        Path directory = target.toAbsolutePath().getParent();
+        if (directory != null && !Files.isDirectory(directory)) {
+            throw CliException.refused("the directory " + directory + " does not exist; nothing was written");
+        }
         for (Path each : files) {
             if (Files.exists(each)) {
                 throw CliException.refused(each + " already exists; nothing was written");

@@ -194,6 +194,14 @@ class ImportConfigTest {
         assertThat(token).hasContent("mine");
     }
 
+    @Test
+    void when_the_directory_of_the_output_is_missing_then_the_error_names_it() throws IOException {
+        Path missing = directory.resolve("missing");
+
+        run(EVERYTHING, "--to", missing.resolve("imported.yaml").toString())
+                .expectFailure(ExitCodes.REFUSED, missing + " does not exist");
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = ';',

@@ -72,7 +72,7 @@ public final class ReadinessText {
 
     public static String asynchronous(HostPort master) {
         return "commits on " + master
-                + " do not wait for a semi-sync ACK indefinitely, and no maximum data loss is set. --auto-failover sets semi-sync up. Or accept a loss instead";
+                + " do not wait for a semi-sync ACK indefinitely, and no maximum data loss is set. --auto-failover sets semi-sync up; to stay asynchronous, set a maximum data loss";
     }
 
     public static String semiSyncReplicaUnknown(HostPort server, ProbeResult probe, boolean needsDeclaration) {

@@ -81,7 +81,7 @@ final class Publication {
     /** A master that has lost transactions reuses their GTIDs. A replica that has the lost ones would then skip the new ones, and show no sign of it. */
     private RoleState withPossibleDivergence(RoleState state) {
         ServerStatus status = round.at(master).server();
-        // a leader that has just started has only this, from its peers
+        // a leader that has just started never saw the master before its restart, and relies on what its peers saw
         GtidSet written = round.probes().get(old).history().written().position();
         RoleState next = state;
         for (HostPort server : round.servers()) {

@@ -311,7 +311,7 @@ public final class Roles {
     private RoleState withAmbiguousGtids(RoleState next, HostPort server) {
         GtidSet held = ErrantTransactions.ambiguousOn(next, server, at(server).server());
         String id = at(server).server().id();
-        // until the new master is promoted, it counts as a replica of the old one, whose transactions then seem errant
+        // between publishing a new master and promoting it, the old master's transactions only seem to be errant
         boolean isComparable = !cluster.isChangingMaster() || cluster.isDemoting();
         GtidSet underSharedId = isComparable
                         && replicas().stream()

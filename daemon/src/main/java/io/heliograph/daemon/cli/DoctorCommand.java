@@ -381,13 +381,7 @@ final class DoctorCommand extends ClientCommand {
         printLine(""); // the file may not end with a line break
         printLine("[mysqld]");
         printLine("# For Heliograph, which cannot read option files: includes settings that are already in effect.");
-        for (String option : options) {
-            if (option.startsWith("init_rpl_role")) {
-                printLine(
-                        "# Only with semi-sync (--auto-failover): without it, the next option discards acknowledged writes after a crash.");
-            }
-            printLine(option);
-        }
+        options.forEach(this::printLine);
         List<String> restartFor = ApiClient.strings(remedy.path("restartFor"));
         console()
                 .printNote(

@@ -61,8 +61,15 @@ public record OptionFile(List<Option> options, List<String> restartFor) {
                 prefix + "_timeout",
                 String.valueOf(Math.max(master.semiSyncTimeoutMillis(), ServerStatus.DAY_MILLIS))));
         options.add(new Option(prefix + "_wait_point", RoleSettings.WAIT_POINT));
-        options.addAll(status.flavor().semiSyncRecoveryOptions());
         return new OptionFile(options, restartFor);
+    }
+
+    /** Lets crash recovery truncate the transactions that were waiting for an ACK. Only with semi-sync: otherwise, it truncates acknowledged ones. */
+    public OptionFile withSemiSyncRecovery(Flavor flavor) {
+        return new OptionFile(
+                Stream.concat(options.stream(), flavor.semiSyncRecoveryOptions().stream())
+                        .toList(),
+                restartFor);
     }
 
     /** For a server that has not loaded the clone plugin. */

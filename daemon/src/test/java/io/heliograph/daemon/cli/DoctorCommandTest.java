@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
+import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
@@ -278,9 +281,22 @@ class DoctorCommandTest {
         assertThat(cnf.out().lines())
                 .contains("[mysqld]", "log_slave_updates = 1", "read_only = 1", "slave_net_timeout = 4")
                 .noneMatch(line -> line.contains("_enabled") || line.equals("log_bin"));
-        assertThat(cnf.out()).containsPattern("# Only with semi-sync .*\ninit_rpl_role");
         assertThat(cnf.err()).contains("restart " + two.address() + " for log_slave_updates");
         assertThat(run("doctor orders --cnf").err()).contains("needs no restart");
+    }
+
+    @Test
+    void when_commits_may_not_wait_for_acks_then_no_option_lets_a_crash_truncate_them() {
+        add();
+        assertThat(run("doctor orders --cnf").out()).contains("sync_binlog").doesNotContain("init_rpl_role");
+
+        node.setPolicy(FailoverPolicy.lossless(
+                new SemiSync(all().stream().map(FakeDatabase::address).toList(), 1, ServerStatus.DAY_MILLIS),
+                List.of()));
+        assertThat(run("doctor orders --cnf").out()).contains("init_rpl_role = SLAVE");
+
+        master.semiSync(false);
+        assertThat(run("doctor orders --cnf").out()).contains("sync_binlog").doesNotContain("init_rpl_role");
     }
 
     @ParameterizedTest

@@ -672,6 +672,7 @@ public final class Doctor {
         private void checkSettings(PreflightServers connections) {
             boolean isLossless = cluster.policy().maxDataLossMillis() == 0;
             ServerStatus source = connections.get(master).last();
+            boolean hasSemiSync = cluster.policy().isLossless() && source.fencingAcks() > 0;
             boolean runsEvents =
                     queryMaster(connections, admin -> admin::runsEvents).orElse(false);
             for (HostPort server : servers) {
@@ -696,7 +697,9 @@ public final class Doctor {
                     add(server, Need.SWITCHOVER, State.UNKNOWN, "its settings were not checked");
                     continue;
                 }
-                optionFiles.put(server, OptionFile.of(status, source, isLossless, isPromotable, runsEvents));
+                OptionFile file = OptionFile.of(status, source, isLossless, isPromotable, runsEvents);
+                optionFiles.put(
+                        server, hasSemiSync && isPromotable ? file.withSemiSyncRecovery(status.flavor()) : file);
                 checkSettings(server, status, isPromotable);
                 // the preflight checks report only that such a server does not replicate
                 GtidSet errant = status.errantComparedTo(source);

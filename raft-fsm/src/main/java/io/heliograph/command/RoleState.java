@@ -91,7 +91,9 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         /** A failover repoints it to a donor, or has done so. Unlike an intermediate master, that source is not kept. */
         BELOW_DONOR(19),
         /** It has transactions that its master lost in a restart, or is down and may have them. That is harmless until the master accepts writes again, and reuses their GTIDs. */
-        AHEAD_OF_MASTER(20);
+        AHEAD_OF_MASTER(20),
+        /** Lossless automatic failover has been turned off, and no leader has since seen that this master no longer waits indefinitely for ACKs. */
+        SEMI_SYNC_LEFT_ON(21);
 
         private final int wireId;
 
@@ -482,6 +484,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                             server,
                             Flag.ENABLE_EVENTS,
                             Flag.ENABLE_SEMI_SYNC,
+                            Flag.SEMI_SYNC_LEFT_ON,
                             Flag.NEEDS_PURGED,
                             Flag.NO_ACKNOWLEDGED_LOSS)
                     // another master reuses none of the old one's GTIDs
@@ -501,6 +504,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                                 .of(master)
                                 .rebuild())
                 .set(master, has(master, Flag.STARTS_WITH_ACKS), Flag.STARTS_WITH_ACKS)
+                .set(master, has(old, Flag.SEMI_SYNC_LEFT_ON), Flag.SEMI_SYNC_LEFT_ON)
                 .with(Protection.UNPROTECTED);
     }
 

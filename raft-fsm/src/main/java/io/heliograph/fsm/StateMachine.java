@@ -430,6 +430,9 @@ public final class StateMachine {
     private static RoleState roles(RegisteredCluster cluster, ClusterSettings next) {
         RoleState roles = cluster.roles().retaining(next.servers());
         FailoverPolicy policy = next.policy();
+        if (policy.isLossless() != cluster.policy().isLossless()) {
+            roles = roles.set(cluster.master().address(), !policy.isLossless(), RoleState.Flag.SEMI_SYNC_LEFT_ON);
+        }
         if (policy.semiSync().requiredAcks() != cluster.policy().semiSync().requiredAcks()) {
             return roles.withUnverifiedMembers(semiSyncReplicas(policy, cluster));
         }

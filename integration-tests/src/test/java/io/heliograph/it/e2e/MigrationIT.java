@@ -61,12 +61,16 @@ class MigrationIT {
             assertThat(follow(steps.next())).contains("orders: added; master " + address(1));
 
             assertThat(follow(steps.next())).contains("Nothing is missing.");
+            assertThat(follow("heliograph doctor orders --cnf"))
+                    .contains("read_only")
+                    .doesNotContain("init_rpl_role");
             assertOtherPrivilegedClientsStillBlock();
 
             follow(steps.next());
             assertThat(master()).as("the preferred server").isEqualTo(address(2));
 
             assertThat(follow(steps.next())).contains("failover readiness: ready", "cooldown: 10m");
+            assertThat(follow("heliograph doctor orders --cnf")).contains("init_rpl_role");
 
             await("orchestrator").atMost(SOON).until(() -> orchestrator.isConnectedTo(2));
             databases.server(2).stop();
@@ -89,10 +93,17 @@ class MigrationIT {
                 .asText()
                 .equals("done"));
         follow("sed -i '/auto-failover: true$/d' clusters.yaml");
+        follow("heliograph apply -f clusters.yaml");
+        await("the warning").atMost(SOON).until(this::warnsOfSemiSync);
         follow(commands);
+        await("the end of the warning").atMost(SOON).until(() -> !warnsOfSemiSync());
         databases.server(master == 1 ? 3 : 1).stop();
 
         assertTimeoutPreemptively(SOON, () -> databases.run(master, "create table after_rollback (i int)"));
+    }
+
+    private boolean warnsOfSemiSync() throws Exception {
+        return follow("heliograph cluster show orders").contains("still waits for semi-sync ACKs");
     }
 
     /** Without the master's name, too, the statements are right; and with a second cluster in the file, no server executes them. */

@@ -40,6 +40,9 @@ public enum Condition {
     REBUILD_FAILED(Severity.WARNING, "the rebuild of a server has failed, or was aborted"),
     ACKS_AT_STARTUP(
             Severity.WARNING, "a replica sends semi-sync ACKs from its start, before the leader has admitted it"),
+    SEMI_SYNC_LEFT_ON(
+            Severity.WARNING,
+            "the master waits for semi-sync ACKs, which Heliograph no longer enables on a replica that restarts"),
     IDENTITY_CHANGED(Severity.CRITICAL, "a different server responds at a known address"),
     MISSING_TRANSACTIONS(Severity.CRITICAL, "a server lacks transactions that it had before, or that the master had"),
     FAILOVER_UNAVAILABLE(

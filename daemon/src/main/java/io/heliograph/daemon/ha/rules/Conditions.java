@@ -102,6 +102,10 @@ public record Conditions(
         if (hasWorkingMaster()) {
             unavailableFailover().ifPresent(all::add);
         }
+        if (hasWorkingMaster() && cluster.roles().has(master(), RoleState.Flag.SEMI_SYNC_LEFT_ON)) {
+            all.add(new ActiveCondition(
+                    Condition.SEMI_SYNC_LEFT_ON, null, ConditionText.semiSyncLeftOn(cluster.alias(), master()), ""));
+        }
         all.addAll(fullServers); // after the other faults, so that a summary shows those
         for (Blocker blocker : blockers()) {
             if (RESTRICTIONS.contains(blocker.kind())

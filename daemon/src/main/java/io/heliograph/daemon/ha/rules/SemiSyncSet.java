@@ -229,7 +229,8 @@ final class SemiSyncSet {
         if (state.protection() == Protection.RELEASING_COMMITS) {
             return hasHungCommits() ? next : next.with(Protection.UNPROTECTED);
         } else if (!policy.isLossless()) {
-            return next;
+            boolean canBlock = source.fencingAcks() > 0 || state.has(master, Flag.ENABLE_SEMI_SYNC);
+            return canBlock ? next : next.without(master, Flag.SEMI_SYNC_LEFT_ON);
         } else if (state.protection() == Protection.COMMITTING_ALONE) {
             boolean mayWaitAgain = hasEnoughAcks() && !hasHungCommits() && !memory.hasMarkerJustHung(now.monotonic());
             return mayWaitAgain || policy.isStrict() ? next.with(Protection.UNPROTECTED) : next;

@@ -7,6 +7,7 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.config.Suggestion;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.Checklist;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -222,7 +223,7 @@ public record SettingsApi(
         WriteOutcome outcome = next.policy().isAutomatic() && !isVerified
                 ? enableAutoFailover(cluster, next, patch.isForced())
                 : service.configure(cluster, next);
-        outcome = next.policy().isAutomatic() ? outcome : warnOfSemiSync(cluster, outcome);
+        outcome = next.policy().isLossless() ? outcome : warnOfSemiSync(cluster, outcome);
         outcome = next.policy().isAutoRebuild() && !cluster.policy().isAutoRebuild()
                 ? warnOfRebuildNeeds(cluster.alias(), outcome)
                 : outcome;
@@ -287,12 +288,11 @@ public record SettingsApi(
                         .toList());
     }
 
-    /** Without automatic failover, the leader no longer enables the ACKs of a restarted replica. */
+    /** Without lossless automatic failover, the leader no longer enables the ACKs of a restarted replica. */
     private static WriteOutcome warnOfSemiSync(RegisteredCluster before, WriteOutcome outcome) {
         return before.policy().isLossless() && outcome instanceof WriteOutcome.Committed done
-                ? done.with(List.of(before.master().address()
-                        + " still waits for semi-sync ACKs, so its commits will block after the replicas restart:"
-                        + " enable semi-sync in the replicas' option files, or turn it off on the master"))
+                ? done.with(List.of(ConditionText.semiSyncLeftOn(
+                        before.alias(), before.master().address())))
                 : outcome;
     }
 

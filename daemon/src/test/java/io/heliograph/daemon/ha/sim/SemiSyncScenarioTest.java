@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.RoleState.Protection;
 import io.heliograph.command.Step;
@@ -53,6 +54,73 @@ class SemiSyncScenarioTest extends Scenario {
         db2.kill();
         sim.expect("db1 commits alone", 10_000, () -> protection() == Protection.COMMITTING_ALONE);
         sim.run(3_000);
+    }
+
+    // ---- when lossless automatic failover is turned off
+
+    private void turnAutomaticFailoverOff(FailoverPolicy next) {
+        sim.operator.configure(each -> each.withPolicy(next));
+        expectWarningOfSemiSync(true);
+    }
+
+    private void expectWarningOfSemiSync(boolean isShown) {
+        BooleanSupplier isAsExpected = () -> sim.status().has(Condition.SEMI_SYNC_LEFT_ON) == isShown;
+        sim.expect(isShown ? "the warning" : "the end of the warning", 10_000, isAsExpected);
+        sim.expectAlways("it stays so", 15_000, isAsExpected);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_semi_sync_is_left_on_after_a_failover_then_a_warning_lasts_until_commits_cannot_block(boolean isOff) {
+        start(Setup.semiSync(MARIADB, 4));
+        db1.kill();
+        expectFailover();
+        expectCompletion();
+        expectProtection(20_000);
+        turnAutomaticFailoverOff(isOff ? FailoverPolicy.NONE : FailoverPolicy.asynchronous(5_000, List.of()));
+
+        sim.operator.pause(null, 3_600_000);
+        sim.operator.pause(last, 3_600_000);
+        sim.log.elect(sim.nodes.get(1));
+        expectWarningOfSemiSync(true);
+
+        if (isOff) {
+            sim.master().setWaitsForAcks(false);
+        } else {
+            sim.master().setAckTimeout(10_000);
+        }
+        expectWarningOfSemiSync(false);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_switchover_passes_semi_sync_on_then_the_warning_is_about_the_new_master(String version) {
+        start(Setup.semiSync(version, 3));
+        turnAutomaticFailoverOff(FailoverPolicy.NONE);
+
+        sim.operator.prefer(db2);
+        heliograph("switchover orders");
+        sim.expect("db2 is published", 10_000, () -> sim.master() == db2);
+        Runnable heal = sim.network.cut(List.of(Network.host(db2)), List.of(Network.host(db1), Network.host(last)));
+        sim.run(15_000);
+        assertThat(db2.waitsForAcks()).as("without replicas").isFalse();
+        heal.run();
+        sim.expect("db2 waits for ACKs", 30_000, db2::waitsForAcks);
+
+        expectWarningOfSemiSync(true);
+        assertThat(sim.cluster().roles().all(Flag.SEMI_SYNC_LEFT_ON)).containsExactly(db2.address());
+    }
+
+    @Test
+    void when_lossless_automatic_failover_is_turned_on_again_then_the_warning_ends() {
+        start(Setup.semiSync(MYSQL, 3));
+        FailoverPolicy lossless = sim.cluster().policy();
+        turnAutomaticFailoverOff(FailoverPolicy.NONE);
+
+        sim.operator.configure(each -> each.withPolicy(lossless));
+
+        expectWarningOfSemiSync(false);
+        expectProtection(10_000);
     }
 
     // ---- what the operator sees

@@ -82,6 +82,10 @@ public final class ReadinessText {
                 + (needsDeclaration ? ", unless you are sure that it is stopped" : "");
     }
 
+    /** Follows a blocker whose command forces a failover, if a replica and the master are both down. */
+    public static final String START_ONE_FIRST =
+            ". Bring it or the master back; if you cannot, power the master off before you force a failover";
+
     public static String semiSyncReplicaUnverified(HostPort server) {
         return "the semi-sync replica " + server
                 + " has not been seen to catch up since it started, and may have lost acknowledged writes";

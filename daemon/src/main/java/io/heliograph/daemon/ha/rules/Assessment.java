@@ -357,7 +357,8 @@ public record Assessment(
             return Optional.of(new Blocker(
                     Blocker.Kind.PROBE_FAILED,
                     server,
-                    ReadinessText.semiSyncReplicaUnknown(server, at(server), needsDeclaration),
+                    ReadinessText.semiSyncReplicaUnknown(server, at(server), needsDeclaration)
+                            + (at(server).isDown() && at(master()).isDown() ? ReadinessText.START_ONE_FIRST : ""),
                     needsDeclaration ? Commands.declareStopped(cluster.alias(), server) : command));
         }
         if (needsVerification && !Replicas.isVerified(cluster, server, at(server))) {

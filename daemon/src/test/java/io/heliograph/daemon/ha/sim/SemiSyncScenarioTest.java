@@ -126,6 +126,20 @@ class SemiSyncScenarioTest extends Scenario {
     // ---- what the operator sees
 
     @Test
+    void when_a_member_is_down_with_the_master_then_the_status_names_the_lossless_remedy_before_it_offers_force() {
+        start(Setup.semiSync(MARIADB, 3));
+        last.freeze();
+        sim.run(12_000);
+        assertThat(blocker().message()).doesNotContain("the master back");
+
+        db1.kill();
+        expectNoPromotion(10_000);
+
+        assertThat(sim.status().worst().message()).contains("Bring it or the master back");
+        assertThat(sim.status().worst().command()).endsWith("--force");
+    }
+
+    @Test
     void when_a_failover_has_ended_then_the_cooldown_does_not_hide_the_dead_server() {
         start(Setup.semiSync(MYSQL, 3));
         db1.kill();

@@ -19,7 +19,7 @@ final class AdminThreads implements AutoCloseable {
     private static final int MAX_FOR_UNREACHABLE = 64;
 
     private final Set<HostPort> unreachable = ConcurrentHashMap.newKeySet();
-    private final ExecutorService forReachable = LiveEnvironment.pool("admin", 128);
+    private final ElasticPool forReachable = new ElasticPool("admin", 128);
     /** Has no queue: an old master that returns must be fenced at once, not after the timeouts of all others. */
     private final ExecutorService forUnreachable = new ThreadPoolExecutor(
             0,
@@ -50,7 +50,7 @@ final class AdminThreads implements AutoCloseable {
 
     @Override
     public void close() {
-        forReachable.shutdownNow();
+        forReachable.close();
         forUnreachable.shutdownNow();
     }
 }

@@ -36,7 +36,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutorService;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -84,7 +83,7 @@ public final class LiveController implements AutoCloseable {
     private final LiveEnvironment environment;
     private final EventLoop loop;
     private final Doctor doctor;
-    private final ExecutorService preflightThreads = LiveEnvironment.pool("preflight", 64);
+    private final ElasticPool preflightThreads = new ElasticPool("preflight", 64);
     private volatile List<String> lastUndeliverable = List.of();
 
     /**
@@ -300,7 +299,7 @@ public final class LiveController implements AutoCloseable {
 
     @Override
     public void close() {
-        preflightThreads.shutdownNow();
+        preflightThreads.close();
         environment.close();
     }
 }

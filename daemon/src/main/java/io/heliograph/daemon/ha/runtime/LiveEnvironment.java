@@ -28,7 +28,6 @@ import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.RaftStatus;
 import io.heliograph.raft.ReplicatedLog;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -38,11 +37,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.LinkedTransferQueue;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -83,7 +77,7 @@ final class LiveEnvironment implements AutoCloseable {
     private final Map<String, Object> sessions = new ConcurrentHashMap<>();
 
     private final AdminThreads adminThreads = new AdminThreads();
-    private final ExecutorService commitThreads = pool("commit", 4);
+    private final ElasticPool commitThreads = new ElasticPool("commit", 4);
 
     private volatile boolean isOverloaded;
 
@@ -138,23 +132,6 @@ final class LiveEnvironment implements AutoCloseable {
                 .forEach(probe -> probe.onMaintenanceDue(
                         this::isManaged,
                         (server, request) -> adminThreads.submit(server, () -> ServerRequest.outcomeOf(request))));
-    }
-
-    /** A pool that starts a thread only if none is idle, and queues tasks only if it cannot start one. */
-    static ExecutorService pool(String name, int maxThreads) {
-        LinkedTransferQueue<Runnable> queue = new LinkedTransferQueue<>() {
-            @Override
-            public boolean offer(Runnable task) {
-                return tryTransfer(task);
-            }
-        };
-        return new ThreadPoolExecutor(
-                0, maxThreads, 10, TimeUnit.SECONDS, queue, new DefaultThreadFactory(name, true), (task, pool) -> {
-                    if (pool.isShutdown()) {
-                        throw new RejectedExecutionException("this node is shutting down");
-                    }
-                    queue.put(task);
-                });
     }
 
     EventLoop loop() {
@@ -389,7 +366,7 @@ final class LiveEnvironment implements AutoCloseable {
         adminThreads.close();
         hooks.close();
         rebuilds.close();
-        commitThreads.shutdownNow();
+        commitThreads.close();
         admins.close();
         settings.probes().values().forEach(DatabaseProbe::close);
     }

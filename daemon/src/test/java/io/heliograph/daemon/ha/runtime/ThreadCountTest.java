@@ -1,5 +1,7 @@
 package io.heliograph.daemon.ha.runtime;
 
+import static java.util.stream.Collectors.counting;
+import static java.util.stream.Collectors.groupingBy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,6 +14,8 @@ import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -41,8 +45,9 @@ class ThreadCountTest {
 
             addClusters(node, 1, CLUSTERS);
 
-            await().atMost(Patience.seconds(30))
-                    .untilAsserted(() -> assertThat(threadsOfNode()).isLessThan(withOne + 10));
+            await().atMost(Patience.seconds(30)).untilAsserted(() -> assertThat(threadsOfNode())
+                    .as(() -> "threads by pool: " + threadsByPool())
+                    .isLessThan(withOne + 10));
             System.out.println("threads: " + withOne + " with one cluster, " + threadsOfNode() + " with " + CLUSTERS);
         }
     }
@@ -70,10 +75,15 @@ class ThreadCountTest {
                 .hasSize(to));
     }
 
-    /** The threads of the fake databases have no names of their own. */
     private static long threadsOfNode() {
+        return threadsByPool().values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    /** Without the threads of the fake databases, which have no names of their own. */
+    private static Map<String, Long> threadsByPool() {
         return Thread.getAllStackTraces().keySet().stream()
-                .filter(thread -> !thread.getName().startsWith("Thread-"))
-                .count();
+                .map(Thread::getName)
+                .filter(name -> !name.startsWith("Thread-"))
+                .collect(groupingBy(name -> name.replaceAll("[-\\d]+$", ""), TreeMap::new, counting()));
     }
 }

@@ -92,7 +92,10 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         BELOW_DONOR(19),
         /** It has transactions that its master lost in a restart, or is down and may have them. That is harmless until the master accepts writes again, and reuses their GTIDs. */
         AHEAD_OF_MASTER(20),
-        /** Lossless automatic failover has been turned off, and no leader has since seen that this master no longer waits indefinitely for ACKs. */
+        /**
+         * This master may still wait indefinitely for ACKs, although lossless automatic failover has been turned off. The leader clears the flag
+         * once commits cannot block.
+         */
         SEMI_SYNC_LEFT_ON(21);
 
         private final int wireId;

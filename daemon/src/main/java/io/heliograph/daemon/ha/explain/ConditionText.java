@@ -89,7 +89,7 @@ public final class ConditionText {
         return replica + " has started with semi-sync ACKs on: " + advice;
     }
 
-    /** With the advice, because the response to the change of settings says the same. */
+    /** Includes the advice: this is also the warning in the response that turns lossless automatic failover off. */
     public static String semiSyncLeftOn(String alias, HostPort master) {
         return master + " still waits for semi-sync ACKs, so its commits can block after the replicas restart: "
                 + Advice.text(Condition.SEMI_SYNC_LEFT_ON, alias, master);

@@ -111,6 +111,23 @@ class SemiSyncScenarioTest extends Scenario {
         assertThat(sim.cluster().roles().all(Flag.SEMI_SYNC_LEFT_ON)).containsExactly(db2.address());
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_semi_sync_is_left_on_then_the_leader_leaves_the_servers_to_another_tool(String version) {
+        start(Setup.semiSync(version, 3));
+        turnAutomaticFailoverOff(FailoverPolicy.NONE);
+
+        db2.setWritable();
+        last.setSendsAcks(false);
+        last.changeSource(db2);
+        last.startReplication();
+        BooleanSupplier isUntouched = () -> db2.isWritable() && last.source() == db2 && !last.isAcknowledging();
+        sim.expectAlways("the changes stay", 20_000, isUntouched);
+
+        db2.freeze();
+        sim.expectAlways("no orphan is repointed", 40_000, () -> last.source() == db2 && db1.waitsForAcks());
+    }
+
     @Test
     void when_lossless_automatic_failover_is_turned_on_again_then_the_warning_ends() {
         start(Setup.semiSync(MYSQL, 3));

@@ -9,7 +9,10 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph acknowledge}. */
 @Command(
         name = "acknowledge",
-        description = "End a cooldown, accept a changed or stopped server, or release waiting failovers.",
+        description = {
+            "End a cooldown, accept a changed or stopped server, or release waiting failovers.",
+            "If that was all that held back the automatic failover of a dead master, it starts at once."
+        },
         footer = {
             "heliograph acknowledge orders",
             "heliograph acknowledge orders --server db1:3306",

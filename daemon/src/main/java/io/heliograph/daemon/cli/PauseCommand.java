@@ -118,7 +118,10 @@ abstract class PauseCommand extends WriteCommand {
     /** {@code heliograph resume}. */
     @Command(
             name = "resume",
-            description = "End a pause, or the maintenance of a server.",
+            description = {
+                "End a pause, or the maintenance of a server.",
+                "If that was all that held back the automatic failover of a dead master, it starts at once."
+            },
             footer = {"heliograph resume orders", "heliograph resume --server db3:3306"})
     static final class Resume extends PauseCommand {
         @Parameters(

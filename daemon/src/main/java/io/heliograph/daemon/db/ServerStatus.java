@@ -461,6 +461,14 @@ public record ServerStatus(
         return isSemiSyncMaster() && !isOn(settings.getOrDefault(semiSyncVariable(true, "status"), "ON"));
     }
 
+    /**
+     * Whether this MariaDB process was started with {@code init_rpl_role = SLAVE}, so that crash recovery truncates the transactions which the
+     * storage engine has not committed durably. That option has no variable; the status {@code Rpl_status} reflects it until the next restart.
+     */
+    public boolean truncatesAfterCrash() {
+        return "IDLE_SLAVE".equals(settings.get("rpl_status"));
+    }
+
     /** Whether it is configured to wait for semi-sync ACKs before a commit returns. */
     public boolean isSemiSyncMaster() {
         return isOn(settings.get(semiSyncVariable(true, "enabled")));

@@ -299,6 +299,24 @@ class DoctorCommandTest {
         assertThat(run("doctor orders --cnf").out()).contains("sync_binlog").doesNotContain("init_rpl_role");
     }
 
+    @Test
+    void when_init_rpl_role_is_left_over_from_semi_sync_then_doctor_names_each_server_that_has_it() {
+        add();
+        master.variables.put("rpl_status", "AUTH_MASTER");
+        two.variables.put("rpl_status", "IDLE_SLAVE");
+        assertThat(run("doctor orders").out()).as("while commits wait for ACKs").doesNotContain("init_rpl_role");
+
+        master.semiSync(false);
+        assertThat(run("doctor orders").out()).containsOnlyOnce("was started with init_rpl_role");
+
+        node.setPolicy(FailoverPolicy.lossless(
+                new SemiSync(all().stream().map(FakeDatabase::address).toList(), 1, ServerStatus.DAY_MILLIS),
+                List.of()));
+        assertThat(run("doctor orders").out())
+                .as("while the leader turns semi-sync on")
+                .doesNotContain("init_rpl_role");
+    }
+
     @ParameterizedTest
     @CsvSource({
         "orders --sql --cnf, 2",

@@ -44,7 +44,7 @@ class MigrationIT {
                 "mysql", login("heliograph_monitor", "monitor"),
                 "admin", login("heliograph_admin", "admin"),
                 "replication", login("heliograph_repl", "replication"));
-        try (MariaDbReplicas servers = MariaDbReplicas.start(3);
+        try (MariaDbReplicas servers = MariaDbReplicas.start(3, "--init-rpl-role=SLAVE");
                 FakeOrchestrator running = new FakeOrchestrator(servers);
                 HeliographGroup nodes =
                         HeliographGroup.builder().topology(logins).start()) {
@@ -71,6 +71,9 @@ class MigrationIT {
 
             assertThat(follow(steps.next())).contains("failover readiness: ready", "cooldown: 10m");
             assertThat(follow("heliograph doctor orders --cnf")).contains("init_rpl_role");
+            assertThat(shell("heliograph doctor orders").stdout())
+                    .contains("GTIDs")
+                    .doesNotContain("init_rpl_role");
 
             await("orchestrator").atMost(SOON).until(() -> orchestrator.isConnectedTo(2));
             databases.server(2).stop();
@@ -97,6 +100,7 @@ class MigrationIT {
         await("the warning").atMost(SOON).until(this::warnsOfSemiSync);
         follow(commands);
         await("the end of the warning").atMost(SOON).until(() -> !warnsOfSemiSync());
+        assertThat(shell("heliograph doctor orders").stdout()).contains("was started with init_rpl_role");
         databases.server(master == 1 ? 3 : 1).stop();
 
         assertTimeoutPreemptively(SOON, () -> databases.run(master, "create table after_rollback (i int)"));

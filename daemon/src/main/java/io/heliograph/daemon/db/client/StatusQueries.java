@@ -48,7 +48,7 @@ final class StatusQueries {
                   (select group_concat(lower(variable_name), '=', variable_value separator ' ') from information_schema.global_status
                     where variable_name in ('RPL_SEMI_SYNC_MASTER_CLIENTS', 'RPL_SEMI_SYNC_MASTER_STATUS',
                       'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS', 'RPL_SEMI_SYNC_SLAVE_STATUS', 'BINLOG_BYTES_WRITTEN',
-                      'THREADS_CONNECTED'))) as settings */
+                      'THREADS_CONNECTED', 'RPL_STATUS'))) as settings */
             /*!80000 , @@global.server_uuid as uuid, @@global.gtid_executed as position,
                  (select unix_timestamp() - variable_value from performance_schema.global_status
                   where variable_name = 'Uptime') as run,

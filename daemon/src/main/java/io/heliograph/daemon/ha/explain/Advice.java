@@ -76,7 +76,7 @@ public final class Advice {
                     + server + ", run " + Commands.publish(alias, server);
             case STALE_WRITABLE_SERVER -> "make that server read-only, or stop it if that hangs, then promote an up-to-date replica";
             case REPLICA_PROBE_FAILED -> "fix the error; until then, the replica cannot be promoted";
-            case DEAD_REPLICA -> "start it; if it is gone for good, run " + remove;
+            case DEAD_REPLICA -> "start it, or restart it if it hangs; if it is gone for good, run " + remove;
             case REPLICATION_STOPPED -> "start or repair its replication; until then, the replica cannot be promoted";
             case REPLICA_LAGGING -> "find out why its applier is slow";
             case ERRANT_TRANSACTIONS -> "replace its data with " + Commands.rebuild(alias, server)

@@ -673,6 +673,7 @@ public final class Doctor {
             boolean isLossless = cluster.policy().maxDataLossMillis() == 0;
             ServerStatus source = connections.get(master).last();
             boolean hasSemiSync = cluster.policy().isLossless() && source.fencingAcks() > 0;
+            boolean isAsynchronous = !cluster.policy().isLossless() && source.fencingAcks() == 0;
             boolean runsEvents =
                     queryMaster(connections, admin -> admin::runsEvents).orElse(false);
             for (HostPort server : servers) {
@@ -701,6 +702,14 @@ public final class Doctor {
                 optionFiles.put(
                         server, hasSemiSync && isPromotable ? file.withSemiSyncRecovery(status.flavor()) : file);
                 checkSettings(server, status, isPromotable);
+                if (isPromotable && isAsynchronous && status.truncatesAfterCrash()) {
+                    add(
+                            server,
+                            Need.SWITCHOVER,
+                            State.WARNING,
+                            "was started with init_rpl_role = SLAVE: as a master without semi-sync, it can discard acknowledged"
+                                    + " writes after a crash; remove that from its option file (this warning lasts until its next restart)");
+                }
                 // the preflight checks report only that such a server does not replicate
                 GtidSet errant = status.errantComparedTo(source);
                 if (connections.statuses().containsKey(master)

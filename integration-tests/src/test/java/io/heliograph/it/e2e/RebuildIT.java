@@ -229,7 +229,9 @@ class RebuildIT {
                     done
                     cat
                   }
-                }"""
+                }
+                # the hook gives up on so slow a reader after 30 s, but only the test may end a held copy
+                timeout() { command timeout --foreground 1h "${@:3}"; }"""
                         .formatted(directory));
         return Map.of(
                 "pre-rebuild",

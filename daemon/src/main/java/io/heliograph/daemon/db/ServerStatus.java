@@ -466,7 +466,7 @@ public record ServerStatus(
      * storage engine has not committed durably. That option has no variable; the status {@code Rpl_status} reflects it until the next restart.
      */
     public boolean truncatesAfterCrash() {
-        return "IDLE_SLAVE".equals(settings.get("rpl_status"));
+        return List.of("IDLE_SLAVE", "ACTIVE_SLAVE").contains(settings.getOrDefault("rpl_status", ""));
     }
 
     /** Whether it is configured to wait for semi-sync ACKs before a commit returns. */

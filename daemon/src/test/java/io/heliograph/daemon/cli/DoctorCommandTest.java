@@ -307,7 +307,10 @@ class DoctorCommandTest {
         assertThat(run("doctor orders").out()).as("while commits wait for ACKs").doesNotContain("init_rpl_role");
 
         master.semiSync(false);
-        assertThat(run("doctor orders").out()).containsOnlyOnce("was started with init_rpl_role");
+        for (String status : List.of("IDLE_SLAVE", "ACTIVE_SLAVE")) {
+            two.variables.put("rpl_status", status);
+            assertThat(run("doctor orders").out()).as(status).containsOnlyOnce("was started with init_rpl_role");
+        }
 
         node.setPolicy(FailoverPolicy.lossless(
                 new SemiSync(all().stream().map(FakeDatabase::address).toList(), 1, ServerStatus.DAY_MILLIS),

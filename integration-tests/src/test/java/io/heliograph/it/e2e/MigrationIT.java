@@ -100,7 +100,10 @@ class MigrationIT {
         await("the warning").atMost(SOON).until(this::warnsOfSemiSync);
         follow(commands);
         await("the end of the warning").atMost(SOON).until(() -> !warnsOfSemiSync());
-        assertThat(shell("heliograph doctor orders").stdout()).contains("was started with init_rpl_role");
+        assertThat(shell("heliograph doctor orders").stdout().lines())
+                .filteredOn(line -> line.contains("was started with init_rpl_role"))
+                .as("the master and its replica")
+                .hasSize(2);
         databases.server(master == 1 ? 3 : 1).stop();
 
         assertTimeoutPreemptively(SOON, () -> databases.run(master, "create table after_rollback (i int)"));

@@ -670,10 +670,10 @@ public final class Doctor {
         // ---- settings
 
         private void checkSettings(PreflightServers connections) {
-            boolean isLossless = cluster.policy().maxDataLossMillis() == 0;
+            boolean allowsNoDataLoss = cluster.policy().maxDataLossMillis() == 0;
             ServerStatus source = connections.get(master).last();
             boolean hasSemiSync = cluster.policy().isLossless() && source.fencingAcks() > 0;
-            boolean isAsynchronous = !cluster.policy().isLossless() && source.fencingAcks() == 0;
+            boolean commitsWithoutAcks = !cluster.policy().isLossless() && source.fencingAcks() == 0;
             boolean runsEvents =
                     queryMaster(connections, admin -> admin::runsEvents).orElse(false);
             for (HostPort server : servers) {
@@ -689,7 +689,7 @@ public final class Doctor {
                             .add(server + " cannot be probed: "
                                     + connections.outcome(server).message());
                 } else if (isPromotable
-                        && (isLossless || source.isSemiSyncMaster())
+                        && (allowsNoDataLoss || source.isSemiSyncMaster())
                         && !known.supportsSemiSync()
                         && logins.stream().allMatch(LoginCheck::needsSemiSyncPlugins)) {
                     needs(server).semiSyncPlugins = OptionFile.semiSyncSides(known);
@@ -698,11 +698,11 @@ public final class Doctor {
                     add(server, Need.SWITCHOVER, State.UNKNOWN, "its settings were not checked");
                     continue;
                 }
-                OptionFile file = OptionFile.of(status, source, isLossless, isPromotable, runsEvents);
+                OptionFile file = OptionFile.of(status, source, allowsNoDataLoss, isPromotable, runsEvents);
                 optionFiles.put(
                         server, hasSemiSync && isPromotable ? file.withSemiSyncRecovery(status.flavor()) : file);
                 checkSettings(server, status, isPromotable);
-                if (isPromotable && isAsynchronous && status.truncatesAfterCrash()) {
+                if (isPromotable && commitsWithoutAcks && status.truncatesAfterCrash()) {
                     add(
                             server,
                             Need.SWITCHOVER,
@@ -722,7 +722,7 @@ public final class Doctor {
                             State.WARNING,
                             "has errant transactions: " + errant + "; save them, then rebuild the server");
                 }
-                if (isLossless
+                if (allowsNoDataLoss
                         && isPromotable
                         && outcomeOf(connections.get(server)::defersBinlogSync)
                                 .result()

@@ -11,7 +11,7 @@ import picocli.CommandLine.Parameters;
         name = "acknowledge",
         description = {
             "End a cooldown, accept a changed or stopped server, or release waiting failovers.",
-            "If that was all that held back the automatic failover of a dead master, it starts at once."
+            "If nothing else blocks it, the automatic failover of a dead master then starts at once."
         },
         footer = {
             "heliograph acknowledge orders",

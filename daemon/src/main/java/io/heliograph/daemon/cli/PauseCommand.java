@@ -120,7 +120,7 @@ abstract class PauseCommand extends WriteCommand {
             name = "resume",
             description = {
                 "End a pause, or the maintenance of a server.",
-                "If that was all that held back the automatic failover of a dead master, it starts at once."
+                "If nothing else blocks it, the automatic failover of a dead master then starts at once."
             },
             footer = {"heliograph resume orders", "heliograph resume --server db3:3306"})
     static final class Resume extends PauseCommand {

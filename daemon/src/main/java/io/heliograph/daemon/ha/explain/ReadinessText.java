@@ -83,8 +83,8 @@ public final class ReadinessText {
     }
 
     /** Follows a blocker whose command forces a failover, if a replica and the master are both down. */
-    public static final String START_ONE_FIRST =
-            ". Bring it or the master back; if you cannot, power the master off before you force a failover";
+    public static final String ADVICE_BEFORE_FORCE =
+            ". Bring that replica or the master back; if you cannot, power the master off and force a failover, which loses such a write";
 
     public static String semiSyncReplicaUnverified(HostPort server) {
         return "the semi-sync replica " + server

@@ -358,7 +358,7 @@ public record Assessment(
                     Blocker.Kind.PROBE_FAILED,
                     server,
                     ReadinessText.semiSyncReplicaUnknown(server, at(server), needsDeclaration)
-                            + (at(server).isDown() && at(master()).isDown() ? ReadinessText.START_ONE_FIRST : ""),
+                            + (at(server).isDown() && at(master()).isDown() ? ReadinessText.ADVICE_BEFORE_FORCE : ""),
                     needsDeclaration ? Commands.declareStopped(cluster.alias(), server) : command));
         }
         if (needsVerification && !Replicas.isVerified(cluster, server, at(server))) {

@@ -102,7 +102,8 @@ public record Conditions(
         if (hasWorkingMaster()) {
             unavailableFailover().ifPresent(all::add);
         }
-        if (hasWorkingMaster() && cluster.roles().has(master(), RoleState.Flag.SEMI_SYNC_LEFT_ON)) {
+        if ((hasWorkingMaster() || diagnosis.verdict().condition() == Condition.WRITES_BLOCKED)
+                && cluster.roles().has(master(), RoleState.Flag.SEMI_SYNC_LEFT_ON)) {
             all.add(new ActiveCondition(
                     Condition.SEMI_SYNC_LEFT_ON, null, ConditionText.semiSyncLeftOn(cluster.alias(), master()), ""));
         }

@@ -23,6 +23,7 @@ final class ElasticPool implements Executor, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ElasticPool.class);
 
+    private final String name;
     private final int maxRunning;
     private final ThreadPoolExecutor threads;
     private final Queue<Runnable> queued = new ArrayDeque<>();
@@ -33,6 +34,7 @@ final class ElasticPool implements Executor, AutoCloseable {
     }
 
     ElasticPool(String name, int maxRunning, Duration keepAlive) {
+        this.name = name;
         this.maxRunning = maxRunning;
         this.threads = new ThreadPoolExecutor(
                 0,
@@ -61,7 +63,7 @@ final class ElasticPool implements Executor, AutoCloseable {
             try {
                 task.run();
             } catch (RuntimeException | Error e) {
-                LOG.error("A task has failed", e);
+                LOG.error("A task of the {} pool has failed", name, e);
             }
         }
     }

@@ -129,6 +129,22 @@ class SemiSyncScenarioTest extends Scenario {
     }
 
     @Test
+    void when_semi_sync_is_left_on_and_blocks_commits_then_the_warning_explains_the_outage() {
+        start(Setup.semiSync(MARIADB, 3));
+        turnAutomaticFailoverOff(FailoverPolicy.NONE);
+
+        for (SimServer replica : List.of(db2, last)) {
+            replica.setSendsAcks(false);
+            replica.stopReceiver();
+            replica.startReceiver();
+        }
+        db1.write();
+        sim.expect("commits are blocked", 30_000, () -> sim.status().has(Condition.WRITES_BLOCKED));
+
+        assertThat(conditions()).containsExactly(Condition.WRITES_BLOCKED, Condition.SEMI_SYNC_LEFT_ON);
+    }
+
+    @Test
     void when_lossless_automatic_failover_is_turned_on_again_then_the_warning_ends() {
         start(Setup.semiSync(MYSQL, 3));
         FailoverPolicy lossless = sim.cluster().policy();
@@ -152,7 +168,7 @@ class SemiSyncScenarioTest extends Scenario {
         db1.kill();
         expectNoPromotion(10_000);
 
-        assertThat(sim.status().worst().message()).contains("Bring it or the master back");
+        assertThat(sim.status().worst().message()).contains("Bring that replica or the master back");
         assertThat(sim.status().worst().command()).endsWith("--force");
     }
 

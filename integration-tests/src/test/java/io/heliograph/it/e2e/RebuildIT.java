@@ -230,7 +230,7 @@ class RebuildIT {
                     cat
                   }
                 }
-                # the hook gives up on so slow a reader after 30 s, but only the test may end a held copy
+                # the hook aborts after 30 s with so slow a reader, but only the test may end a held copy
                 timeout() { command timeout --foreground 1h "${@:3}"; }"""
                         .formatted(directory));
         return Map.of(

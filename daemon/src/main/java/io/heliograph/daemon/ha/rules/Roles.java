@@ -249,10 +249,11 @@ public final class Roles {
         return view.isReachable(server) && !errant.isEmpty() ? errant.intersection(status.allTransactions()) : errant;
     }
 
+    /** Also in the demoting phase of a failover, which keeps the master if the replica that is ahead of it fails. */
     private boolean hasMasterRestartedReadOnly() {
         String writableRunId = state.of(master).runId();
         return view.isReachable(master)
-                && !cluster.isChangingMaster()
+                && (!cluster.isChangingMaster() || cluster.isDemoting())
                 && !at(master).writable()
                 && !writableRunId.isEmpty()
                 && !writableRunId.equals(at(master).server().runId());

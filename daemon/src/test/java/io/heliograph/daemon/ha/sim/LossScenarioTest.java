@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What readiness, timeline and history say about a loss. {@link Losses} compares that with the real one throughout. */
@@ -172,6 +174,38 @@ class LossScenarioTest extends Scenario {
 
         assertThat(last.replicatesFrom(db1)).isTrue();
         assertThat(sim.status().message()).contains(last.address() + " may have transactions");
+        assertThat(ready().candidates()).containsExactly(db2.address());
+    }
+
+    @ParameterizedTest
+    @CsvSource({MARIADB + ", false", MARIADB + ", true", MYSQL + ", false", MYSQL + ", true"})
+    void when_the_holder_of_lost_transactions_dies_in_a_failover_and_the_master_stays_then_it_is_suspect(
+            String version, boolean doesLeaderChange) {
+        start(Setup.semiSync(version, 3));
+        sim.applications.isIdle = true;
+        sim.run(2_000);
+        SimServer.Backup afterTheCrash = db1.backUp();
+        db1.write();
+        last.replicate();
+        last.stopReceiver(); // no probe sees it connected with that transaction
+        db1.restore(afterTheCrash);
+        assertThat(last.missingOn(db1)).hasSize(1);
+        assertThat(db2.missingOn(db1)).isEmpty();
+        sim.expect("the failover stops the receivers", 10_000, () -> !db2.isReceiverStarted());
+
+        last.kill();
+        if (doesLeaderChange) {
+            sim.log.elect(sim.nodes.get(1));
+        }
+        sim.expect("db1 stays the master", 30_000, db1::isWritable);
+        last.restart(true);
+        sim.applications.isIdle = false;
+        sim.run(10_000);
+
+        assertThat(sim.status().conditions())
+                .filteredOn(each -> each.kind() == Condition.ERRANT_TRANSACTIONS)
+                .extracting(ActiveCondition::server)
+                .containsExactly(last.address());
         assertThat(ready().candidates()).containsExactly(db2.address());
     }
 }

@@ -436,15 +436,18 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
      * promoted again since, so their processes are forgotten: each is fenced only beside a published master that is writable.
      */
     public RoleState restored() {
-        RoleState next = restoredRebuilds();
+        RoleState next = restoredWarnings();
         for (HostPort server : all(Flag.REPLACED)) {
             next = next.with(server, Flag.REPLACED).set(server, has(server, Flag.REJOIN), Flag.REJOIN);
         }
         return next;
     }
 
-    /** The part of {@link #restored} that starts no work: running rebuilds are aborted, and incomplete servers stay out of service. */
-    public RoleState restoredRebuilds() {
+    /**
+     * The part of {@link #restored} that starts no work: what an operator must know of a server, and no probe can find out again. Running rebuilds
+     * are aborted, and incomplete servers stay out of service.
+     */
+    public RoleState restoredWarnings() {
         RoleState next = NONE;
         for (HostPort server : servers.keySet()) {
             next = next.withRebuild(server, of(server).rebuild())
@@ -458,6 +461,9 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                     has(server, Flag.INCOMPLETE) || next.has(server, Flag.INCOMPLETE),
                     Flag.INCOMPLETE,
                     Flag.MAY_HAVE_DIVERGED);
+            for (Flag flag : List.of(Flag.MAY_HAVE_DIVERGED, Flag.AHEAD_OF_MASTER, Flag.SEMI_SYNC_LEFT_ON)) {
+                next = has(server, flag) ? next.with(server, flag) : next;
+            }
         }
         return next;
     }

@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.MeasuredLoss;
+import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Condition;
@@ -177,27 +178,19 @@ class LossScenarioTest extends Scenario {
         assertThat(ready().candidates()).containsExactly(db2.address());
     }
 
-    @ParameterizedTest
-    @CsvSource({MARIADB + ", false", MARIADB + ", true", MYSQL + ", false", MYSQL + ", true"})
-    void when_the_holder_of_lost_transactions_dies_in_a_failover_and_the_master_stays_then_it_is_suspect(
-            String version, boolean doesLeaderChange) {
-        start(Setup.semiSync(version, 3));
+    /** Leaves {@code last} with one transaction that {@code master} has lost in a restart. */
+    private void restartWithoutATransactionOfLast(SimServer master) {
         sim.applications.isIdle = true;
         sim.run(2_000);
-        SimServer.Backup afterTheCrash = db1.backUp();
-        db1.write();
+        SimServer.Backup afterTheCrash = master.backUp();
+        master.write();
         last.replicate();
         last.stopReceiver(); // no probe sees it connected with that transaction
-        db1.restore(afterTheCrash);
-        assertThat(last.missingOn(db1)).hasSize(1);
-        assertThat(db2.missingOn(db1)).isEmpty();
-        sim.expect("the failover stops the receivers", 10_000, () -> !db2.isReceiverStarted());
+        master.restore(afterTheCrash);
+        assertThat(last.missingOn(master)).hasSize(1);
+    }
 
-        last.kill();
-        if (doesLeaderChange) {
-            sim.log.elect(sim.nodes.get(1));
-        }
-        sim.expect("db1 stays the master", 30_000, db1::isWritable);
+    private void expectLastToBeSuspectOnItsReturn() {
         last.restart(true);
         sim.applications.isIdle = false;
         sim.run(10_000);
@@ -206,6 +199,43 @@ class LossScenarioTest extends Scenario {
                 .filteredOn(each -> each.kind() == Condition.ERRANT_TRANSACTIONS)
                 .extracting(ActiveCondition::server)
                 .containsExactly(last.address());
+    }
+
+    @ParameterizedTest
+    @CsvSource({MARIADB + ", false", MARIADB + ", true", MYSQL + ", false", MYSQL + ", true"})
+    void when_the_holder_of_lost_transactions_dies_in_a_failover_and_the_master_stays_then_it_is_suspect(
+            String version, boolean doesLeaderChange) {
+        start(Setup.semiSync(version, 3));
+        restartWithoutATransactionOfLast(db1);
+        assertThat(db2.missingOn(db1)).isEmpty();
+        sim.expect("the failover stops the receivers", 10_000, () -> !db2.isReceiverStarted());
+
+        last.kill();
+        if (doesLeaderChange) {
+            sim.log.elect(sim.nodes.get(1));
+        }
+        sim.expect("db1 stays the master", 30_000, db1::isWritable);
+
+        expectLastToBeSuspectOnItsReturn();
         assertThat(ready().candidates()).containsExactly(db2.address());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_the_group_is_restored_then_the_holder_of_lost_transactions_is_still_suspect(boolean isBackupEarly) {
+        start(Setup.semiSync(MARIADB, 3));
+        restartWithoutATransactionOfLast(db1);
+        sim.expect("the failover stops the receivers", 10_000, () -> !db2.isReceiverStarted());
+        last.kill();
+        sim.expect("the log knows the holder", 10_000, () -> has(last, Flag.AHEAD_OF_MASTER));
+        byte[] early = sim.log.backup();
+        sim.expect("db1 reuses the GTID", 30_000, () -> has(last, Flag.MAY_HAVE_DIVERGED));
+        db1.write();
+
+        sim.operator.restore(isBackupEarly ? early : sim.log.backup());
+        sim.run(5_000);
+        heliograph("resume");
+
+        expectLastToBeSuspectOnItsReturn();
     }
 }

@@ -128,6 +128,29 @@ class SemiSyncScenarioTest extends Scenario {
         sim.expectAlways("no orphan is repointed", 40_000, () -> last.source() == db2 && db1.waitsForAcks());
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_semi_sync_is_left_on_and_the_group_is_restored_then_the_warning_lasts_until_commits_cannot_block(
+            boolean isOff) {
+        start(Setup.semiSync(MARIADB, 3));
+        db1.kill();
+        expectFailover();
+        expectCompletion();
+        expectProtection(20_000);
+        turnAutomaticFailoverOff(isOff ? FailoverPolicy.NONE : FailoverPolicy.asynchronous(5_000, List.of()));
+
+        sim.operator.restore(sim.log.backup());
+        sim.run(10_000);
+
+        expectWarningOfSemiSync(true);
+        if (!isOff) {
+            heliograph("resume"); // the restore has paused automatic failover
+            expectWarningOfSemiSync(true);
+        }
+        sim.master().setWaitsForAcks(false);
+        expectWarningOfSemiSync(false);
+    }
+
     @Test
     void when_semi_sync_is_left_on_and_blocks_commits_then_the_warning_explains_the_outage() {
         start(Setup.semiSync(MARIADB, 3));

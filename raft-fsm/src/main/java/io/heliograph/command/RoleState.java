@@ -432,11 +432,11 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
     }
 
     /**
-     * What a group keeps when it is restored from an old snapshot: the replaced masters, and whether they are to rejoin. Any of them may have been
-     * promoted again since, so their processes are forgotten: each is fenced only beside a published master that is writable.
+     * What a group keeps when it is restored from an old snapshot: the {@link #restoredFacts}, the replaced masters, and whether those are to rejoin.
+     * Any of them may have been promoted again since, so their processes are forgotten: each is fenced only beside a published master that is writable.
      */
     public RoleState restored() {
-        RoleState next = restoredWarnings();
+        RoleState next = restoredFacts();
         for (HostPort server : all(Flag.REPLACED)) {
             next = next.with(server, Flag.REPLACED).set(server, has(server, Flag.REJOIN), Flag.REJOIN);
         }
@@ -444,10 +444,10 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
     }
 
     /**
-     * The part of {@link #restored} that starts no work: what an operator must know of a server, and no probe can find out again. Running rebuilds
-     * are aborted, and incomplete servers stay out of service.
+     * The part of {@link #restored} that is safe without a pause: facts about a server that probes cannot rediscover. They may be out of date, but
+     * without them a diverged replica could be promoted. Running rebuilds are aborted, and incomplete servers stay out of service.
      */
-    public RoleState restoredWarnings() {
+    public RoleState restoredFacts() {
         RoleState next = NONE;
         for (HostPort server : servers.keySet()) {
             next = next.withRebuild(server, of(server).rebuild())
@@ -455,15 +455,14 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                     .withErrantGtids(server, of(server).errantGtids())
                     .withAbortedRebuild(server, "aborted, because the group was restored")
                     .without(server, Flag.STOP_CLONE);
-            // it may have been rebuilt and written to since the snapshot
-            next = next.set(
-                    server,
-                    has(server, Flag.INCOMPLETE) || next.has(server, Flag.INCOMPLETE),
-                    Flag.INCOMPLETE,
-                    Flag.MAY_HAVE_DIVERGED);
-            for (Flag flag : List.of(Flag.MAY_HAVE_DIVERGED, Flag.AHEAD_OF_MASTER, Flag.SEMI_SYNC_LEFT_ON)) {
-                next = has(server, flag) ? next.with(server, flag) : next;
-            }
+            boolean isIncomplete = has(server, Flag.INCOMPLETE) || next.has(server, Flag.INCOMPLETE);
+            // since the snapshot, an incomplete server may have been rebuilt and written to, and a master may have
+            // reused its lost GTIDs
+            boolean mayHaveDiverged =
+                    isIncomplete || has(server, Flag.AHEAD_OF_MASTER) || has(server, Flag.MAY_HAVE_DIVERGED);
+            next = next.set(server, isIncomplete, Flag.INCOMPLETE)
+                    .set(server, mayHaveDiverged, Flag.MAY_HAVE_DIVERGED)
+                    .set(server, has(server, Flag.SEMI_SYNC_LEFT_ON), Flag.SEMI_SYNC_LEFT_ON);
         }
         return next;
     }

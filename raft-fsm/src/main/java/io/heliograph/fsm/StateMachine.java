@@ -1314,7 +1314,7 @@ public final class StateMachine {
         for (RegisteredCluster each : old.clusters().all()) {
             // without the pause, nothing would hold pending work back until the operator has confirmed the master
             RoleState kept =
-                    hasAutomatic ? each.roles().restored() : each.roles().restoredWarnings();
+                    hasAutomatic ? each.roles().restored() : each.roles().restoredFacts();
             Monitoring unverified = each.monitoring()
                     .map(monitoring ->
                             monitoring.withRoles(kept.withUnverifiedMembers(semiSyncReplicas(each.policy(), each))))

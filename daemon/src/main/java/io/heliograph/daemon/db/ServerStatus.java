@@ -464,6 +464,7 @@ public record ServerStatus(
     /**
      * Whether this MariaDB process was started with {@code init_rpl_role = SLAVE}, so that crash recovery truncates the transactions which the
      * storage engine has not committed durably. That option has no variable; the status {@code Rpl_status} reflects it until the next restart.
+     * See the MariaDB manual, "Semisynchronous Replication"; MDEV-33465 tied the truncation to that option.
      */
     public boolean truncatesAfterCrash() {
         return List.of("IDLE_SLAVE", "ACTIVE_SLAVE").contains(settings.getOrDefault("rpl_status", ""));

@@ -195,7 +195,7 @@ public final class Roles {
     }
 
     /**
-     * An operator can make a master writable that has lost transactions. It then reuses their GTIDs, and no later probe can tell which replicas have the
+     * An operator or a failover can make a master writable that has lost transactions. It then reuses their GTIDs, and no later probe can tell which replicas have the
      * lost ones. So those replicas are flagged while the restarted master is still read-only, and count as diverged once it is writable.
      */
     private RoleState withHoldersOfLostTransactions() {
@@ -249,7 +249,7 @@ public final class Roles {
         return view.isReachable(server) && !errant.isEmpty() ? errant.intersection(status.allTransactions()) : errant;
     }
 
-    /** Also in the demoting phase of a failover, which keeps the master if the replica that is ahead of it fails. */
+    /** The demoting phase counts, too: a failover keeps the restarted master if the replica that is ahead of it fails. */
     private boolean hasMasterRestartedReadOnly() {
         String writableRunId = state.of(master).runId();
         return view.isReachable(master)

@@ -155,11 +155,11 @@ class LossScenarioTest extends Scenario {
         start(Setup.asynchronous(MARIADB, 3));
         Runnable reconnect = cutFromMaster(db2);
         sim.applications.isIdle = true;
-        SimServer.Backup afterTheCrash = db1.backUp();
+        SimServer.Backup survivingData = db1.backUp();
         db1.write();
         sim.run(2_000);
         last.kill();
-        db1.restore(afterTheCrash);
+        db1.restore(survivingData);
         if (doesLeaderRestart) {
             SimNode leader = sim.leader();
             leader.restart();
@@ -179,14 +179,14 @@ class LossScenarioTest extends Scenario {
     }
 
     /** Leaves {@code last} with one transaction that {@code master} has lost in a restart. */
-    private void restartWithoutATransactionOfLast(SimServer master) {
+    private void restartBehindLastReplica(SimServer master) {
         sim.applications.isIdle = true;
         sim.run(2_000);
-        SimServer.Backup afterTheCrash = master.backUp();
+        SimServer.Backup survivingData = master.backUp();
         master.write();
         last.replicate();
         last.stopReceiver(); // no probe sees it connected with that transaction
-        master.restore(afterTheCrash);
+        master.restore(survivingData);
         assertThat(last.missingOn(master)).hasSize(1);
     }
 
@@ -206,7 +206,7 @@ class LossScenarioTest extends Scenario {
     void when_the_holder_of_lost_transactions_dies_in_a_failover_and_the_master_stays_then_it_is_suspect(
             String version, boolean doesLeaderChange) {
         start(Setup.semiSync(version, 3));
-        restartWithoutATransactionOfLast(db1);
+        restartBehindLastReplica(db1);
         assertThat(db2.missingOn(db1)).isEmpty();
         sim.expect("the failover stops the receivers", 10_000, () -> !db2.isReceiverStarted());
 
@@ -221,10 +221,37 @@ class LossScenarioTest extends Scenario {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {"pause", "maintenance", "abort"})
+    void
+            when_the_holder_of_lost_transactions_dies_after_an_earlier_failover_and_the_operator_steps_in_then_it_is_suspect(
+                    String action) {
+        start(Setup.semiSync(MARIADB, 4));
+        sim.operator.prefer(db2);
+        db1.kill();
+        expectMaster(db2);
+        expectCompletion();
+        expectProtection(20_000);
+        restartBehindLastReplica(db2);
+        sim.expect("the failover stops the receivers", 10_000, () -> !sim.db(3).isReceiverStarted());
+
+        last.kill();
+        switch (action) {
+            case "pause" -> sim.operator.pause(null, 20_000);
+            case "maintenance" -> sim.operator.pause(last, 20_000);
+            default -> heliograph("abort orders");
+        }
+        sim.expect("db2 stays the master", 60_000, db2::isWritable);
+        sim.run(20_000); // until the maintenance has ended, because it hides conditions
+
+        expectLastToBeSuspectOnItsReturn();
+    }
+
+    @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void when_the_group_is_restored_then_the_holder_of_lost_transactions_is_still_suspect(boolean isBackupEarly) {
+    void when_the_group_is_restored_then_the_holder_of_lost_transactions_is_still_suspect(
+            boolean isSnapshotBeforeGtidReuse) {
         start(Setup.semiSync(MARIADB, 3));
-        restartWithoutATransactionOfLast(db1);
+        restartBehindLastReplica(db1);
         sim.expect("the failover stops the receivers", 10_000, () -> !db2.isReceiverStarted());
         last.kill();
         sim.expect("the log knows the holder", 10_000, () -> has(last, Flag.AHEAD_OF_MASTER));
@@ -232,7 +259,10 @@ class LossScenarioTest extends Scenario {
         sim.expect("db1 reuses the GTID", 30_000, () -> has(last, Flag.MAY_HAVE_DIVERGED));
         db1.write();
 
-        sim.operator.restore(isBackupEarly ? early : sim.log.backup());
+        sim.operator.restore(isSnapshotBeforeGtidReuse ? early : sim.log.backup());
+        assertThat(has(last, Flag.MAY_HAVE_DIVERGED))
+                .as("whichever master the group adopts")
+                .isTrue();
         sim.run(5_000);
         heliograph("resume");
 

@@ -58,7 +58,7 @@ class SemiSyncScenarioTest extends Scenario {
 
     // ---- when lossless automatic failover is turned off
 
-    private void turnAutomaticFailoverOff(FailoverPolicy next) {
+    private void turnLosslessFailoverOff(FailoverPolicy next) {
         sim.operator.configure(each -> each.withPolicy(next));
         expectWarningOfSemiSync(true);
     }
@@ -71,23 +71,24 @@ class SemiSyncScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void when_semi_sync_is_left_on_after_a_failover_then_a_warning_lasts_until_commits_cannot_block(boolean isOff) {
+    void when_semi_sync_is_left_on_after_a_failover_then_a_warning_lasts_until_commits_cannot_block(
+            boolean staysAutomatic) {
         start(Setup.semiSync(MARIADB, 4));
         db1.kill();
         expectFailover();
         expectCompletion();
         expectProtection(20_000);
-        turnAutomaticFailoverOff(isOff ? FailoverPolicy.NONE : FailoverPolicy.asynchronous(5_000, List.of()));
+        turnLosslessFailoverOff(staysAutomatic ? FailoverPolicy.asynchronous(5_000, List.of()) : FailoverPolicy.NONE);
 
         sim.operator.pause(null, 3_600_000);
         sim.operator.pause(last, 3_600_000);
         sim.log.elect(sim.nodes.get(1));
         expectWarningOfSemiSync(true);
 
-        if (isOff) {
-            sim.master().setWaitsForAcks(false);
-        } else {
+        if (staysAutomatic) {
             sim.master().setAckTimeout(10_000);
+        } else {
+            sim.master().setWaitsForAcks(false);
         }
         expectWarningOfSemiSync(false);
     }
@@ -96,7 +97,7 @@ class SemiSyncScenarioTest extends Scenario {
     @ValueSource(strings = {MARIADB, MYSQL})
     void when_a_switchover_passes_semi_sync_on_then_the_warning_is_about_the_new_master(String version) {
         start(Setup.semiSync(version, 3));
-        turnAutomaticFailoverOff(FailoverPolicy.NONE);
+        turnLosslessFailoverOff(FailoverPolicy.NONE);
 
         sim.operator.prefer(db2);
         heliograph("switchover orders");
@@ -115,7 +116,7 @@ class SemiSyncScenarioTest extends Scenario {
     @ValueSource(strings = {MARIADB, MYSQL})
     void when_semi_sync_is_left_on_then_the_leader_leaves_the_servers_to_another_tool(String version) {
         start(Setup.semiSync(version, 3));
-        turnAutomaticFailoverOff(FailoverPolicy.NONE);
+        turnLosslessFailoverOff(FailoverPolicy.NONE);
 
         db2.setWritable();
         last.setSendsAcks(false);
@@ -131,19 +132,19 @@ class SemiSyncScenarioTest extends Scenario {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void when_semi_sync_is_left_on_and_the_group_is_restored_then_the_warning_lasts_until_commits_cannot_block(
-            boolean isOff) {
+            boolean staysAutomatic) {
         start(Setup.semiSync(MARIADB, 3));
         db1.kill();
         expectFailover();
         expectCompletion();
         expectProtection(20_000);
-        turnAutomaticFailoverOff(isOff ? FailoverPolicy.NONE : FailoverPolicy.asynchronous(5_000, List.of()));
+        turnLosslessFailoverOff(staysAutomatic ? FailoverPolicy.asynchronous(5_000, List.of()) : FailoverPolicy.NONE);
 
         sim.operator.restore(sim.log.backup());
         sim.run(10_000);
 
         expectWarningOfSemiSync(true);
-        if (!isOff) {
+        if (staysAutomatic) {
             heliograph("resume"); // the restore has paused automatic failover
             expectWarningOfSemiSync(true);
         }
@@ -154,7 +155,7 @@ class SemiSyncScenarioTest extends Scenario {
     @Test
     void when_semi_sync_is_left_on_and_blocks_commits_then_the_warning_explains_the_outage() {
         start(Setup.semiSync(MARIADB, 3));
-        turnAutomaticFailoverOff(FailoverPolicy.NONE);
+        turnLosslessFailoverOff(FailoverPolicy.NONE);
 
         for (SimServer replica : List.of(db2, last)) {
             replica.setSendsAcks(false);
@@ -171,7 +172,7 @@ class SemiSyncScenarioTest extends Scenario {
     void when_lossless_automatic_failover_is_turned_on_again_then_the_warning_ends() {
         start(Setup.semiSync(MYSQL, 3));
         FailoverPolicy lossless = sim.cluster().policy();
-        turnAutomaticFailoverOff(FailoverPolicy.NONE);
+        turnLosslessFailoverOff(FailoverPolicy.NONE);
 
         sim.operator.configure(each -> each.withPolicy(lossless));
 

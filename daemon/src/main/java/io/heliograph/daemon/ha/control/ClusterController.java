@@ -206,6 +206,9 @@ final class ClusterController {
     /** When locked reads last showed that this cluster {@link #canWait} for the failovers of others; null for never. */
     private @Nullable Moment yieldedAt;
 
+    /** In the last monitoring round. */
+    private boolean wasAnyNodeCutOff;
+
     /** See {@link #isUneventful}. */
     private @Nullable Moment nextRoutine;
 
@@ -324,9 +327,22 @@ final class ClusterController {
     /** See {@link LocalFence#onRound}. */
     void onQuorumRound(NodeContact contact) {
         cluster().ifPresent(cluster -> localFence.onRound(cluster, contact));
-        if (cluster().filter(SelfFence::appliesTo).isPresent()) {
+        boolean isNewlyCutOff = contact.isAnyNodeCutOff() && !wasAnyNodeCutOff;
+        wasAnyNodeCutOff = contact.isAnyNodeCutOff();
+        cluster().filter(SelfFence::appliesTo).ifPresent(cluster -> {
+            if (isNewlyCutOff && isLeaseUrgent(cluster, ownView(cluster))) {
+                loop.hurryFor(cluster.master().address());
+            }
             advance();
-        }
+        });
+    }
+
+    /** Whether the first lease is due. It must not wait for a replica that has gone silent together with a node. */
+    private boolean isLeaseUrgent(RegisteredCluster cluster, ClusterView view) {
+        return SelfFence.appliesTo(cluster)
+                && context.isAnyNodeCutOff()
+                && view.get(cluster.master().address()).writable()
+                && !cluster.isReparenting();
     }
 
     /** Call when the cluster, the group's pause or the leadership has changed, and when {@link #wakeAt} has come. */
@@ -365,11 +381,7 @@ final class ClusterController {
                 loop.hurry();
             }
         } else if (requestStart(cluster, view)) {
-            // the first lease must not wait for a replica that has gone silent together with a node
-            boolean awaitsOnlyMaster = SelfFence.appliesTo(cluster)
-                    && context.isAnyNodeCutOff()
-                    && view.get(cluster.master().address()).writable()
-                    && !cluster.isReparenting();
+            boolean awaitsOnlyMaster = isLeaseUrgent(cluster, view);
             loop.start(view.servers().keySet().stream()
                     .filter(server ->
                             !awaitsOnlyMaster || server.equals(cluster.master().address()))

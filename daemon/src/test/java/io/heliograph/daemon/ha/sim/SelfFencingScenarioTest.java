@@ -537,6 +537,23 @@ class SelfFencingScenarioTest extends Scenario {
         sim.expect("the sign is removed", 5_000, () -> db1.sign().equals(Sign.NONE));
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 20, 100})
+    void when_the_replicas_go_silent_while_the_leader_repairs_one_then_the_first_lease_does_not_wait_for_them(
+            int phaseMillis) {
+        start(cluster(), 1);
+        db2.setWritable();
+        sim.expect("db2 is read-only again", 8_000, () -> !db2.isWritable());
+        sim.run(phaseMillis);
+
+        sim.network.cut(List.of(1, 2), List.of(Network.host(db2), Network.host(last)));
+        confineLocalNode();
+
+        // the leader's monitoring round waits a second for the local node
+        sim.expect("the first lease", 1_300, () -> db1.sign() instanceof Sign.Lease);
+        expectWritable(10_000);
+    }
+
     @Test
     void when_a_node_responds_to_the_leader_but_reaches_only_the_master_then_it_leaves_it_writable() {
         start(cluster(), 1);

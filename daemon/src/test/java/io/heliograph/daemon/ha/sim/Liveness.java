@@ -2,6 +2,9 @@ package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.Rebuild;
+import io.heliograph.command.RoleState;
+import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
@@ -198,8 +201,22 @@ final class Liveness {
         }
         sim.trace("L1: " + blocked);
         failMaster.run();
-        sim.expectAlways("L1: no failover starts, because readiness said blocked", millis, () -> !sim.cluster()
-                .isReparenting());
+        sim.check(
+                !sim.runUntil(() -> sim.cluster().isReparenting(), millis)
+                        || blocked.blockers().stream().anyMatch(this::isLiftedByFailedRebuild),
+                "L1: a failover has started, although readiness said blocked");
+    }
+
+    /** A rebuild that has erased nothing fails when it stays blocked, and returns its server to service. Its timeline must say so. */
+    private boolean isLiftedByFailedRebuild(Blocker blocker) {
+        if (blocker.kind() != Blocker.Kind.OUT_OF_SERVICE) {
+            return false;
+        }
+        RoleState roles = sim.cluster().roles();
+        Rebuild rebuild = roles.of(blocker.server()).rebuild();
+        return !roles.isOutOfService(blocker.server())
+                && rebuild != null
+                && rebuild.lastStep().type() == Step.Type.FAILED;
     }
 
     /** By the wall clock of any node, because any can become the leader. */

@@ -189,7 +189,6 @@ public final class BinaryFormat {
         writeSemiSync(out, policy.semiSync());
         out.writeBoolean(policy.isStrict());
         out.writeLong(policy.maxDataLossMillis());
-        out.writeBoolean(policy.isSelfFencing());
         writeHostPorts(out, policy.noPromote());
         out.writeLong(policy.timing().delayMillis());
         out.writeLong(policy.timing().stallTimeoutMillis());
@@ -203,7 +202,6 @@ public final class BinaryFormat {
                 readSemiSync(in),
                 in.readBoolean(),
                 in.readLong(),
-                in.readBoolean(),
                 readHostPorts(in),
                 new FailoverPolicy.Timing(in.readLong(), in.readLong(), in.readLong()),
                 in.readBoolean());

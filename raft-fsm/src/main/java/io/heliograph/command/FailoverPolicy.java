@@ -11,7 +11,6 @@ import java.util.List;
  * @param isStrict whether commits keep waiting while too few replicas send ACKs; otherwise the master commits alone
  * @param maxDataLossMillis an automatic failover may promote a replica that lacks the writes of this period before the master was last seen; 0 if semi-sync must
  *     prove that none is lost
- * @param isSelfFencing whether a node that loses its quorum may make the master read-only; only with a maximum data loss
  * @param noPromote servers that are never promoted; sorted
  * @param isAutoRebuild whether the leader rebuilds a master that a lossless failover has replaced, and that cannot rejoin
  */
@@ -20,7 +19,6 @@ public record FailoverPolicy(
         SemiSync semiSync,
         boolean isStrict,
         long maxDataLossMillis,
-        boolean isSelfFencing,
         List<HostPort> noPromote,
         Timing timing,
         boolean isAutoRebuild) {
@@ -64,18 +62,18 @@ public record FailoverPolicy(
     }
 
     public static FailoverPolicy manual(List<HostPort> noPromote) {
-        return new FailoverPolicy(Mode.MANUAL, SemiSync.NONE, false, 0, false, noPromote, Timing.DEFAULT, false);
+        return new FailoverPolicy(Mode.MANUAL, SemiSync.NONE, false, 0, noPromote, Timing.DEFAULT, false);
     }
 
     /** Automatic failover with semi-synchronous replication. */
     public static FailoverPolicy lossless(SemiSync semiSync, List<HostPort> noPromote) {
-        return new FailoverPolicy(Mode.AUTOMATIC, semiSync, false, 0, false, noPromote, Timing.DEFAULT, false);
+        return new FailoverPolicy(Mode.AUTOMATIC, semiSync, false, 0, noPromote, Timing.DEFAULT, false);
     }
 
     /** Automatic failover with asynchronous replication. */
     public static FailoverPolicy asynchronous(long maxDataLossMillis, List<HostPort> noPromote) {
         return new FailoverPolicy(
-                Mode.AUTOMATIC, SemiSync.NONE, false, maxDataLossMillis, false, noPromote, Timing.DEFAULT, false);
+                Mode.AUTOMATIC, SemiSync.NONE, false, maxDataLossMillis, noPromote, Timing.DEFAULT, false);
     }
 
     public boolean isAutomatic() {
@@ -92,26 +90,19 @@ public record FailoverPolicy(
         return isAutomatic() && maxDataLossMillis > 0;
     }
 
-    public FailoverPolicy withSelfFencing(boolean next) {
-        return new FailoverPolicy(mode, semiSync, isStrict, maxDataLossMillis, next, noPromote, timing, isAutoRebuild);
-    }
-
     public FailoverPolicy withTiming(Timing next) {
-        return new FailoverPolicy(
-                mode, semiSync, isStrict, maxDataLossMillis, isSelfFencing, noPromote, next, isAutoRebuild);
+        return new FailoverPolicy(mode, semiSync, isStrict, maxDataLossMillis, noPromote, next, isAutoRebuild);
     }
 
     public FailoverPolicy withStrict(boolean next) {
-        return new FailoverPolicy(
-                mode, semiSync, next, maxDataLossMillis, isSelfFencing, noPromote, timing, isAutoRebuild);
+        return new FailoverPolicy(mode, semiSync, next, maxDataLossMillis, noPromote, timing, isAutoRebuild);
     }
 
     public FailoverPolicy withSemiSync(SemiSync next) {
-        return new FailoverPolicy(
-                mode, next, isStrict, maxDataLossMillis, isSelfFencing, noPromote, timing, isAutoRebuild);
+        return new FailoverPolicy(mode, next, isStrict, maxDataLossMillis, noPromote, timing, isAutoRebuild);
     }
 
     public FailoverPolicy withAutoRebuild(boolean next) {
-        return new FailoverPolicy(mode, semiSync, isStrict, maxDataLossMillis, isSelfFencing, noPromote, timing, next);
+        return new FailoverPolicy(mode, semiSync, isStrict, maxDataLossMillis, noPromote, timing, next);
     }
 }

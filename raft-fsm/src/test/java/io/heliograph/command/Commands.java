@@ -221,7 +221,6 @@ final class Commands {
                         new SemiSync(servers, servers.size(), number),
                         number % 2 == 0,
                         number,
-                        number % 3 == 0,
                         servers,
                         new FailoverPolicy.Timing(number + 1, number + 3, number + 2),
                         true),

@@ -73,7 +73,6 @@ class SnapshotCodecTest {
                 semiSync,
                 true,
                 5_000,
-                true,
                 List.of(from),
                 new FailoverPolicy.Timing(30_000, 45_000, 600_000),
                 true);

@@ -75,15 +75,6 @@ final class ClusterConfigureCommand extends WriteCommand {
     Boolean strict;
 
     @Option(
-            names = "--self-fencing",
-            negatable = true,
-            description =
-                    "With --max-data-loss: a node that is cut off together with the master makes it read-only. That limits the loss, but can stop"
-                            + " the writes of a healthy master. Off by default.")
-    @Nullable
-    Boolean selfFencing;
-
-    @Option(
             names = "--max-data-loss",
             paramLabel = "TIME|none",
             description =
@@ -156,7 +147,6 @@ final class ClusterConfigureCommand extends WriteCommand {
                 .put("autoFailover", autoFailover)
                 .put("autoRebuild", autoRebuild)
                 .put("strict", strict)
-                .put("selfFencing", selfFencing)
                 .put("maxDataLoss", RequestBody.NONE.equals(maxDataLoss) ? "0s" : maxDataLoss)
                 .put("failoverDelay", failoverDelay)
                 .put("stallTimeout", stallTimeout)

@@ -42,7 +42,6 @@ final class ClusterText {
         boolean isAutomatic = monitoring.path("autoFailover").asBoolean();
         lines.add("automatic failover: " + (isAutomatic ? "on" : "off")
                 + (monitoring.path("strict").asBoolean() ? ", strict" : "")
-                + (monitoring.path("selfFencing").asBoolean() ? ", self-fencing" : "")
                 + (isUnprotected(monitoring) ? ", unprotected" : "")
                 + until(", paused", monitoring.path("pausedUntil"))
                 + until(", in cooldown", monitoring.path("cooldownUntil")));

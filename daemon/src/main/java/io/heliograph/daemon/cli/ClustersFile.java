@@ -119,7 +119,7 @@ final class ClustersFile {
                             ApiClient.object().put(field, text),
                             message -> block.problem(key(field), message)));
         }
-        for (String field : List.of("autoFailover", "autoRebuild", "strict", "selfFencing", "sameDcOnly")) {
+        for (String field : List.of("autoFailover", "autoRebuild", "strict", "sameDcOnly")) {
             block.choice(key(field), List.of("true", "false"))
                     .filter(text -> hasServers)
                     .ifPresent(text -> merge(

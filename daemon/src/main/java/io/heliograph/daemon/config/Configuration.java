@@ -74,8 +74,8 @@ public record Configuration(
     /**
      * @param id Id of this node; must be listed in `raft.members`.
      * @param dataDir Directory of the Raft log, the snapshots and the internal store. Only one process can use it.
-     * @param dataCentre Data centre of this node, as in `--server HOST:PORT@DC`, for self-fencing
-     *     ([self-fencing.md](../how-to/self-fencing.md)). The node's id if unset.
+     * @param dataCentre Data centre of this node, as in `--server HOST:PORT@DC`. It tells which node is beside a
+     *     master ([fencing.md](../how-to/fencing.md)). The node's id if unset.
      */
     public record Node(
             @Key(type = Key.NAME) String id,

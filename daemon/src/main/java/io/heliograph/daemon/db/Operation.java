@@ -23,9 +23,6 @@ public sealed interface Operation<T> {
     /** Kills the clients of a read-only server, again and again for up to a second, while its GTID position moves. */
     record DisconnectClients() implements Operation<Boolean> {}
 
-    /** Replaces the server's {@link Sign}. */
-    record SetSign(Sign sign) implements Operation<Boolean> {}
-
     /**
      * Stops the receiver thread and disables semi-sync ACKs. The applier keeps running: MariaDB discards its relay log otherwise.
      *

@@ -84,11 +84,6 @@ public record ServerStatus(
     /** The key in {@link #settings} for the delay of a replica in seconds. */
     public static final String DELAY = "delay";
 
-    /** The keys in {@link #settings} for the {@link #sign} and the {@link #clockMillis}. */
-    public static final String SIGN = "sign";
-
-    public static final String CLOCK = "clock";
-
     /** The key in {@link #settings} for a counter that is 0 until this process has written a transaction to its binary log. */
     public static final String BINLOG_WRITES = "binlog_writes";
 
@@ -659,18 +654,6 @@ public record ServerStatus(
     /** Whether this process has written to its binary log, or does not say. */
     public boolean mayHaveWrittenSinceStart() {
         return !"0".equals(settings.get(BINLOG_WRITES));
-    }
-
-    /** {@link Sign#NONE} in a status that another node has probed. */
-    public Sign sign() {
-        String variable = settings.getOrDefault(SIGN, "");
-        return variable.isEmpty() ? Sign.NONE : Sign.parse(variable);
-    }
-
-    /** The server's clock when it ran the probe, in milliseconds since 1970; 0 if unknown. */
-    public long clockMillis() {
-        String millis = settings.getOrDefault(CLOCK, "");
-        return millis.matches("\\d{1,18}") ? Long.parseLong(millis) : 0;
     }
 
     /** {@code max_connections}; 0 for PostgreSQL, and in a status that another node has probed. */

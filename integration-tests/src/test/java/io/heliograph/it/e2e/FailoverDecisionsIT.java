@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.heliograph.daemon.ha.rules.SelfFence;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.servers.MariaDbReplicas;
@@ -387,44 +386,6 @@ class FailoverDecisionsIT extends ReparentFixture {
                 .as(() -> topology().toString())
                 .anySatisfy(
                         each -> assertThat(each.toString()).contains("errant-transactions", address(server), message)));
-    }
-
-    // ---- self-fencing
-
-    @Test
-    void when_a_node_has_no_quorum_then_it_demotes_the_master_only_without_a_replica_and_a_leader_undoes_that()
-            throws Exception {
-        enableAutoFailover(Map.of("maxDataLoss", "5s", "selfFencing", true));
-        HeliographNode survivor = group.awaitLeader();
-        List<HeliographNode> majority = group.others(survivor);
-        majority.forEach(HeliographNode::pause);
-        try {
-            await("a healthy master")
-                    .during(SelfFence.TIMEOUT.multipliedBy(2))
-                    .atMost(SOON)
-                    .failFast(() -> !isWritable(1))
-                    .until(() -> isWritable(1));
-
-            databases.run(3, "stop slave io_thread");
-
-            await("the demotion").atMost(SOON).until(() -> !isWritable(1));
-            await("the condition")
-                    .atMost(SOON)
-                    .until(() -> topology(survivor).path("condition").asText().equals("master-read-only"));
-            assertThat(survivor.log()).contains("cannot confirm that " + address(3) + " receives");
-            databases.run(3, "start slave");
-            await("read-only without a quorum")
-                    .during(SEVERAL_ROUNDS)
-                    .atMost(SOON)
-                    .failFast(() -> isWritable(1))
-                    .until(() -> !isWritable(1));
-        } finally {
-            majority.forEach(HeliographNode::resume);
-        }
-
-        awaitMaster(1);
-        write(1);
-        assertThat(topology().at("/lastOperation/reason").asText()).contains("without a quorum");
     }
 
     // ---- abort

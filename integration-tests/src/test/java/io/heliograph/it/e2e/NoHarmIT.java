@@ -20,13 +20,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
-import java.sql.SQLNonTransientConnectionException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
@@ -42,7 +40,7 @@ class NoHarmIT {
 
     private static final Duration SOON = Patience.seconds(30);
 
-    /** Several times what a self-fence, or the blanking of the keys, needs. */
+    /** Several times what the blanking of the keys needs. */
     private static final Duration FAULT = Duration.ofSeconds(10);
 
     private static final String NAME_SERVER = "127.0.53.53";
@@ -100,52 +98,6 @@ class NoHarmIT {
                 () -> assertThat(topology("orders").path("condition").asText()).isEqualTo("unreachable-master"));
         assertThat(topology("orders").path("blank").asBoolean()).isFalse();
         assertThat(topology("orders").has("lastOperation")).isFalse();
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void when_self_fencing_is_on_then_it_waits_while_a_leader_reaches_the_master_and_any_leader_undoes_it(
-            Product product) throws Exception {
-        start(
-                HeliographGroup.builder().withRaftRelays(),
-                new RelayedServers(product),
-                "--max-data-loss 10s --self-fencing");
-        String variable = servers.either("init_slave", "init_replica");
-        servers.run(1, "set global " + variable + " = 'do 1'");
-        HeliographNode alone = group.others(group.awaitLeader()).get(0);
-        List<HeliographNode> majority = group.others(alone);
-
-        hideReplicas();
-        group.hang(alone.id());
-        expectNoHarm("one node is cut off");
-
-        majority.forEach(HeliographNode::pause);
-        long begin = System.nanoTime();
-        // the fence disconnects this test, too
-        await("the self-fence")
-                .atMost(SOON)
-                .ignoreException(SQLNonTransientConnectionException.class)
-                .until(() -> !isWritable(1));
-        report(product + ": self-fence after the leader has stalled", begin);
-        alone.kill9();
-        servers.network(2).heal();
-        servers.network(3).heal();
-        majority.forEach(HeliographNode::resume);
-        group.awaitLeaderAmong(majority);
-        begin = System.nanoTime();
-        application.awaitWrites(1);
-        report(product + ": undone without the node that fenced", begin);
-        assertThat(topology("orders").at("/lastOperation/reason").asText()).contains("without a quorum");
-
-        group.healAll();
-        alone.start();
-        eventually(() ->
-                assertThat(servers.query(1, "select @@global." + variable)).isEqualTo("do 1"));
-        servers.run(1, "set global read_only = 1");
-        await("the operator's read_only")
-                .during(FAULT.dividedBy(2))
-                .atMost(SOON)
-                .until(() -> !isWritable(1));
     }
 
     @Test
@@ -466,9 +418,5 @@ class NoHarmIT {
 
     private static void eventually(ThrowingRunnable assertion) {
         await().atMost(SOON).untilAsserted(assertion);
-    }
-
-    private static void report(String what, long begin) {
-        System.out.printf(Locale.ROOT, "%s: %.1f s%n", what, (System.nanoTime() - begin) / 1e9);
     }
 }

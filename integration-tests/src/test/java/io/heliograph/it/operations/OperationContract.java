@@ -8,9 +8,7 @@ import io.heliograph.daemon.db.Operation.Acks;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.Outcome.State;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.db.Sign;
 import io.heliograph.daemon.ha.sim.SimServers;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
@@ -421,25 +419,5 @@ abstract class OperationContract {
         assertThat(servers.enabledEvents(2)).containsExactly(purge);
         assertThat(servers.disabledEvents(2)).containsExactly(off);
         succeed(2, new Operation.EnableEvents(null));
-    }
-
-    @Test
-    void when_a_sign_is_set_then_the_status_has_it_and_neither_the_binary_log_nor_the_applier_notices() {
-        GtidSet before = executed(1);
-        long clock = servers.read(1).clockMillis();
-        servers.eventually(() -> assertThat(servers.read(1).clockMillis()).isGreaterThan(clock));
-
-        for (Sign sign : List.of(new Sign.Lease(clock), Sign.SELF_FENCED, Sign.NONE)) {
-            succeed(1, new Operation.SetSign(sign));
-            assertThat(servers.read(1).sign()).isEqualTo(sign);
-        }
-        assertThat(executed(1)).isEqualTo(before);
-
-        succeed(2, new Operation.SetSign(Sign.SELF_FENCED));
-        succeed(2, new Operation.StopReceiver(true));
-        succeed(2, repoint(1, GtidSet.NONE, false, true));
-        commit(1);
-        awaitReplicated(1, 2);
-        succeed(2, new Operation.SetSign(Sign.NONE));
     }
 }

@@ -240,7 +240,6 @@ final class HeliographPractice implements Practice {
         ObjectNode settings = JSON.createObjectNode().put("autoFailover", true).put("force", true);
         if (allowsDataLoss) {
             settings.put("maxDataLoss", MAX_DATA_LOSS.toSeconds() + "s");
-            settings.put("selfFencing", true);
         }
         await(() -> send("PATCH", "/v1/clusters/orders", settings.toString()));
         await(() -> send("POST", "/v1/clusters/orders/acknowledge", "{}"));

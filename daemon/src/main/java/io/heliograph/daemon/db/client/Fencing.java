@@ -4,7 +4,6 @@ import static io.heliograph.daemon.db.client.AdminSession.STATEMENT_TIMEOUT;
 import static io.heliograph.daemon.db.client.AdminSession.TIMEOUT;
 
 import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.Sign;
 import io.heliograph.kv.ServerText;
 import java.io.IOException;
 import java.time.Duration;
@@ -184,13 +183,6 @@ final class Fencing {
             killClients(admin.session(), TIMEOUT);
             LockSupport.parkNanos(DISCONNECT_INTERVAL.toNanos());
         } while (System.nanoTime() < end && !admin.refresh().position().equals(before));
-    }
-
-    /** Keeps the operator's statements in the variable. Not logged, because a lease is renewed twice a second. */
-    void setSign(Sign sign) throws ServerError, IOException {
-        String variable = "init_" + admin.flavor().replicaKeyword();
-        admin.run("set global %s = concat('%s', regexp_replace(coalesce(@@global.%s, ''), '%s', ''))"
-                .formatted(variable, sign.comment(), variable, Sign.COMMENT.pattern()));
     }
 
     /** After a failed fence, the server may still be writable, and only semi-sync keeps it from acknowledging commits. */

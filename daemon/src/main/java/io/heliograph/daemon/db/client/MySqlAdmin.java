@@ -116,8 +116,6 @@ public final class MySqlAdmin implements AutoCloseable {
             fencing.fence();
         } else if (next instanceof Operation.DisconnectClients) {
             fencing.disconnectWhileWriting();
-        } else if (next instanceof Operation.SetSign set) {
-            fencing.setSign(set.sign());
         } else if (next instanceof Operation.StopReceiver stop) {
             stopReceiver(stop.keepsAcks());
         } else if (next instanceof Operation.StartReceiver) {

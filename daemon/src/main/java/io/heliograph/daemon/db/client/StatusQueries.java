@@ -27,9 +27,7 @@ final class StatusQueries {
     private static final String MYSQL_STATUS =
             """
             select @@global.read_only as read_only, @@global.server_id as id, @@version as version, current_user() as account,
-                @@global.max_connections as max_connections,
-                cast(@@timestamp * 1000 as unsigned) as clock /*M! , left(@@global.init_slave, 50) as sign */
-                /*!80026 , left(@@global.init_replica, 50) as sign */
+                @@global.max_connections as max_connections
             /*M! , @@global.gtid_current_pos as position,
                  concat_ws(',', @@global.gtid_binlog_state, @@global.gtid_slave_pos) as history,
                  (select unix_timestamp() - variable_value from information_schema.global_status
@@ -248,8 +246,6 @@ final class StatusQueries {
     private static Map<String, String> settings(SqlConnection connection, Map<String, String> role) {
         Map<String, String> settings = new HashMap<>(EXPECTED_SETTINGS);
         settings.put("version", ServerText.name(role.getOrDefault("version", "")));
-        settings.put(ServerStatus.SIGN, role.getOrDefault("sign", ""));
-        settings.put(ServerStatus.CLOCK, role.getOrDefault("clock", ""));
         settings.put(ServerStatus.MAX_CONNECTIONS, role.getOrDefault("max_connections", ""));
         settings.put("account", ServerText.name(role.getOrDefault("account", "")));
         String text = role.getOrDefault("settings", "");

@@ -141,16 +141,6 @@ final class AdminLoop {
         }
     }
 
-    /** Abandons the current round or pause for a round that waits only for this server. A running barrier or commit finishes first. */
-    void hurryFor(HostPort server) {
-        responsive.retainAll(Set.of(server));
-        refusing.clear();
-        if (wait != null && wait.deadline != null) {
-            // a round skips a server whose last call is in flight
-            sleep(busy.containsKey(server) ? RETRY_INTERVAL : Duration.ZERO);
-        }
-    }
-
     /** Whether an operation is still running on this server. */
     boolean isExecuting(HostPort server) {
         return busy.get(server) instanceof Call.Execute;

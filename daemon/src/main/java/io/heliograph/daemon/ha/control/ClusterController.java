@@ -9,7 +9,6 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.db.Sign;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -30,7 +29,6 @@ import io.heliograph.daemon.ha.rules.Assessment;
 import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.ConnectionUsage;
 import io.heliograph.daemon.ha.rules.DataLoss;
-import io.heliograph.daemon.ha.rules.Diagnosis;
 import io.heliograph.daemon.ha.rules.ErrantTransactions;
 import io.heliograph.daemon.ha.rules.Evidence;
 import io.heliograph.daemon.ha.rules.FailoverOffer;
@@ -43,7 +41,6 @@ import io.heliograph.daemon.ha.rules.Replicas;
 import io.heliograph.daemon.ha.rules.Request;
 import io.heliograph.daemon.ha.rules.Roles;
 import io.heliograph.daemon.ha.rules.Round;
-import io.heliograph.daemon.ha.rules.SelfFence;
 import io.heliograph.daemon.ha.rules.ServerNames;
 import io.heliograph.daemon.ha.rules.Witnesses;
 import io.heliograph.fsm.DryRun;
@@ -126,9 +123,6 @@ final class ClusterController {
         /** When the probe that is in flight to a server was sent; null for none. */
         @Nullable
         Moment pendingSince(HostPort server);
-
-        /** While set, all servers of the cluster are probed at least every second. */
-        void setWithoutQuorum(String alias, boolean isWithoutQuorum);
     }
 
     /** What this node knows about one master. A new master gets a new object. */
@@ -206,9 +200,6 @@ final class ClusterController {
     /** When locked reads last showed that this cluster {@link #canWait} for the failovers of others; null for never. */
     private @Nullable Moment yieldedAt;
 
-    /** In the last monitoring round. */
-    private boolean wasAnyNodeCutOff;
-
     /** See {@link #isUneventful}. */
     private @Nullable Moment nextRoutine;
 
@@ -220,7 +211,7 @@ final class ClusterController {
         this.hookSlot = new HookSlot(alias, context);
         this.loop = new AdminLoop(alias, context, this::aliases, this::decide);
         this.reconciler = new Reconciler(alias, context, loop, settings.hooks());
-        this.localFence = new LocalFence(alias, context, probes, loop::isRunning, settings.dataCentre());
+        this.localFence = new LocalFence(alias, context, probes, loop::isRunning);
     }
 
     // ---- inputs
@@ -235,7 +226,6 @@ final class ClusterController {
                 result.value()
                         .result()
                         .filter(status -> status.isWritable() && status.blockedWrites() == null)
-                        .filter(status -> !status.sign().equals(Sign.SELF_FENCED))
                         .ifPresent(status -> tenure(cluster).lastWritable = status);
             }
             if (server.equals(cluster.master().address())
@@ -249,7 +239,7 @@ final class ClusterController {
                             || result.value().state() == Outcome.State.ERROR)) {
                 tenure(cluster).refusing.observe(result, false);
                 tenure(cluster).portClosed.observe(result, false);
-                noteSelfFencing(cluster);
+                noteLocalNodes(cluster);
             }
             if (server.equals(cluster.master().address())) {
                 result.value().result().ifPresent(status -> noteBlockedRepromotion(cluster, status));
@@ -265,7 +255,7 @@ final class ClusterController {
             reconciler.drainFormerMasters(cluster, former -> probes.report(alias)
                     .getOrDefault(former, ProbeResult.NOT_PROBED)
                     .isReachable());
-            if (needsReconciling(cluster)) {
+            if (cluster.needsReconciling()) {
                 boolean isMaster = server.equals(cluster.master().address());
                 if (isUneventful(cluster, result.value()) && !(isMaster && context.hasCome(nextRoutine))) {
                     result.value().result().ifPresent(status -> reconciler.refreshEvents(cluster, server, status));
@@ -293,16 +283,13 @@ final class ClusterController {
         ServerStatus status = probe.value();
         return status != null
                 && probes.isStableAmongMany(alias)
-                && (status.isWritable() ? canCommitWithoutLease(status) : status.isReplicating())
-                && !SelfFence.appliesTo(cluster)
+                && (status.isWritable() ? canCommit(status) : status.isReplicating())
                 && !cluster.isReparenting()
                 && !tenure(cluster).evidence.hasLostSemiSync();
     }
 
-    private static boolean canCommitWithoutLease(ServerStatus master) {
-        return master.waitingCommits() == 0
-                && !(master.isSemiSyncMaster() && master.lacksSemiSyncClients())
-                && !(master.sign() instanceof Sign.Lease);
+    private static boolean canCommit(ServerStatus master) {
+        return master.waitingCommits() == 0 && !(master.isSemiSyncMaster() && master.lacksSemiSyncClients());
     }
 
     /**
@@ -324,34 +311,13 @@ final class ClusterController {
         });
     }
 
-    /** See {@link LocalFence#onRound}. */
-    void onQuorumRound(NodeContact contact) {
-        cluster().ifPresent(cluster -> localFence.onRound(cluster, contact));
-        boolean isNewlyCutOff = contact.isAnyNodeCutOff() && !wasAnyNodeCutOff;
-        wasAnyNodeCutOff = contact.isAnyNodeCutOff();
-        cluster().filter(SelfFence::appliesTo).ifPresent(cluster -> {
-            if (isNewlyCutOff && isLeaseUrgent(cluster, ownView(cluster))) {
-                loop.hurryFor(cluster.master().address());
-            }
-            advance();
-        });
-    }
-
-    /** Whether the first lease is due. It must not wait for a replica that has gone silent together with a node. */
-    private boolean isLeaseUrgent(RegisteredCluster cluster, ClusterView view) {
-        return SelfFence.appliesTo(cluster)
-                && context.isAnyNodeCutOff()
-                && view.get(cluster.master().address()).writable()
-                && !cluster.isReparenting();
-    }
-
     /** Call when the cluster, the group's pause or the leadership has changed, and when {@link #wakeAt} has come. */
     void advance() {
         cluster()
                 .filter(each -> !each.roles().isProtected())
                 .ifPresent(each -> tenure(each).evidence.forgetLostSemiSync());
         RegisteredCluster cluster = cluster()
-                .filter(each -> context.isLeader() && needsReconciling(each) && !localFence.isDue())
+                .filter(each -> context.isLeader() && each.needsReconciling())
                 .orElse(null);
         Guard before = guard;
         guard = cluster == null ? null : Guard.of(context.leaderTerm(), cluster);
@@ -381,10 +347,7 @@ final class ClusterController {
                 loop.hurry();
             }
         } else if (requestStart(cluster, view)) {
-            boolean awaitsOnlyMaster = isLeaseUrgent(cluster, view);
             loop.start(view.servers().keySet().stream()
-                    .filter(server ->
-                            !awaitsOnlyMaster || server.equals(cluster.master().address()))
                     .filter(server ->
                             view.isReachable(server) || view.get(server).state() == ProbeResult.State.NOT_PROBED)
                     .toList());
@@ -421,16 +384,15 @@ final class ClusterController {
         return probes.refreshProbeOfMaster(alias, oldest) && isFresh(current.lastRound, ROUND_TTL);
     }
 
-    /** Whether applications lose nothing if other clusters go first: the master, and no other server, accepts writes, and no hook, lease or rebuild is due. */
+    /** Whether applications lose nothing if other clusters go first: the master, and no other server, accepts writes, and no hook or rebuild is due. */
     private boolean canWait(RegisteredCluster cluster, ClusterView view) {
         ProbeResult master = view.get(cluster.master().address());
         return master.writable()
-                && canCommitWithoutLease(master.server())
+                && canCommit(master.server())
                 && view.results().filter(ProbeResult::writable).count() == 1
                 && cluster.roles().all(RoleState.Flag.REPLACED).stream().noneMatch(view::isReachable)
                 && !cluster.isChangingMaster()
                 && !(cluster.isReparenting() && settings.hooks().contains(Hook.POST_PROMOTE))
-                && !SelfFence.appliesTo(cluster)
                 && cluster.roles().rebuilding().isEmpty();
     }
 
@@ -578,27 +540,6 @@ final class ClusterController {
                 .orElse(List.of());
     }
 
-    /** Empty unless this node has demoted the master, and still has no quorum. */
-    Optional<Diagnosis> selfFenced() {
-        return cluster().flatMap(localFence::diagnosis);
-    }
-
-    // ---- self-fencing
-
-    /** Call for each sign of life of the master. */
-    private void noteSelfFencing(RegisteredCluster cluster) {
-        NodeContact contact = context.contact();
-        if (contact != null && cluster.policy().maxDataLossMillis() > 0) {
-            List<HostPort> promotable = SelfFence.promotable(
-                    cluster, context.state().pausedUntil(cluster), context.now().millis());
-            tenure(cluster)
-                    .evidence
-                    .setSelfFencing(new MasterEvidence.SelfFencing(
-                            SelfFence.leaseReplicas(promotable, Replicas.view(cluster, probes.report(alias))),
-                            contact.nodesIn(Isolation.dataCentreOfMaster(cluster))));
-        }
-    }
-
     // ---- the leader
 
     /** One round of the {@link AdminLoop}. */
@@ -677,7 +618,7 @@ final class ClusterController {
         return dueFailover(context.state(), cluster, view);
     }
 
-    /** Returns the automatic failover that is due: of a dead master, if the cluster is ready, or of a restarted or self-fenced one to itself. */
+    /** Returns the automatic failover that is due: of a dead master, if the cluster is ready, or of a restarted one to itself. */
     private Optional<Reparent> dueFailover(ReplicatedState state, RegisteredCluster cluster, ClusterView view) {
         HostPort master = cluster.master().address();
         Tenure current = tenure(cluster);
@@ -703,13 +644,7 @@ final class ClusterController {
                             master + " was last seen writable"))
                     .toList();
             return assessment.mayRepromoteMaster() && !probe.server().runId().equals(current.blockedRunId)
-                    ? Optional.of(automatic(
-                                    cluster,
-                                    view,
-                                    probe.server().position(),
-                                    SelfFence.hasFenced(probe)
-                                            ? "a node without a quorum had demoted the master"
-                                            : "the master restarted read-only")
+                    ? Optional.of(automatic(cluster, view, probe.server().position(), "the master restarted read-only")
                             .with(outage)
                             .with(Fact.REPROMOTION))
                     : Optional.empty();
@@ -888,6 +823,13 @@ final class ClusterController {
 
     // ---- evidence
 
+    private void noteLocalNodes(RegisteredCluster cluster) {
+        NodeContact contact = context.contact();
+        if (contact != null && cluster.policy().maxDataLossMillis() > 0) {
+            tenure(cluster).evidence.setLocalNodes(contact.nodesIn(Isolation.dataCentreOfMaster(cluster)));
+        }
+    }
+
     private Assessment assess(ReplicatedState state, RegisteredCluster cluster, ClusterView view) {
         boolean hasLostSemiSync = tenure(cluster).evidence.hasLostSemiSync();
         List<MasterEvidence> evidence = evidence(cluster, view);
@@ -904,8 +846,7 @@ final class ClusterController {
                 probes.masterInterval(alias).toMillis(),
                 state.pausedUntil(cluster),
                 context.now().millis(),
-                new FencingOutlook(
-                        settings.hooks(), settings.hookTimeout(), tenure(cluster).privilegedUsers, context.contact()),
+                new FencingOutlook(settings.hooks(), settings.hookTimeout(), tenure(cluster).privilegedUsers),
                 context.isHeldByLimit(cluster),
                 hasLostSemiSync,
                 tenure(cluster).deadStreak.holds());
@@ -1067,12 +1008,6 @@ final class ClusterController {
                                                 : AWAIT_REPAIR_INTERVAL);
                     });
                 });
-    }
-
-    /** A lease outlasts automatic failover, because the node that is cut off does not learn that it was turned off. */
-    private boolean needsReconciling(RegisteredCluster cluster) {
-        ServerStatus master = tenure(cluster).lastWritable;
-        return cluster.needsReconciling() || (master != null && master.sign() instanceof Sign.Lease);
     }
 
     private boolean isFresh(@Nullable Sample<?> sample, Duration limit) {

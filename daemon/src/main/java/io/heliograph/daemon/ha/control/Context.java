@@ -34,7 +34,6 @@ final class Context {
     private record Pending(String alias, Consumer<Sample<?>> continuation) {}
 
     private final Supplier<ReplicatedState> state;
-    private final String node;
     private final FailoverLimit limit;
     private final FailoverQueue failovers = new FailoverQueue();
     private final Map<Long, Pending> calls = new HashMap<>();
@@ -51,11 +50,9 @@ final class Context {
     private int voters = 1;
     private final Streak withoutMajority = new Streak();
     private @Nullable NodeContact contact;
-    private @Nullable NodeContact contactWithLeader;
 
-    Context(Supplier<ReplicatedState> state, String node, FailoverLimit limit) {
+    Context(Supplier<ReplicatedState> state, FailoverLimit limit) {
         this.limit = limit;
-        this.node = node;
         this.state = state;
     }
 
@@ -116,13 +113,12 @@ final class Context {
     }
 
     NodeContact contactOf(Sample<List<Report>> round) {
-        return new NodeContact(round, voters, node);
+        return new NodeContact(round, voters);
     }
 
     void setContact(NodeContact latest) {
         contact = latest;
         withoutMajority.observe(latest.round(), !latest.hasMajority());
-        contactWithLeader = latest.hasLeader() ? latest : contactWithLeader;
     }
 
     /** A single late round does not count. */
@@ -134,16 +130,6 @@ final class Context {
     @Nullable
     NodeContact contact() {
         return contact;
-    }
-
-    @Nullable
-    NodeContact lastContactWithLeader() {
-        return contactWithLeader;
-    }
-
-    /** See {@link NodeContact#isAnyNodeCutOff}. */
-    boolean isAnyNodeCutOff() {
-        return contact != null && contact.isAnyNodeCutOff();
     }
 
     boolean isAnyNodeOverloaded() {

@@ -12,7 +12,6 @@ import io.heliograph.daemon.ha.model.Forecast;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
-import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Report;
@@ -20,7 +19,6 @@ import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.rules.Conditions;
 import io.heliograph.daemon.ha.rules.ConnectionUsage;
 import io.heliograph.daemon.ha.rules.Diagnosis;
-import io.heliograph.daemon.ha.rules.SelfFence;
 import io.heliograph.fsm.DryRun;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
@@ -103,8 +101,6 @@ public final class Controller {
         private @Nullable Moment refreshAt;
         /** When the next pause, maintenance or cooldown ends, in milliseconds since 1970. */
         private long expiryMillis = Long.MAX_VALUE;
-        /** Stays true after self-fencing is turned off, so that a fence in progress can end. */
-        private boolean hasHadSelfFencing;
 
         Entry(RegisteredCluster cluster) {
             this.cluster = cluster;
@@ -148,10 +144,10 @@ public final class Controller {
      */
     public Controller(Supplier<ReplicatedState> state, Settings settings) {
         this.settings = settings;
-        this.context = new Context(state, settings.node(), settings.failoverLimit());
+        this.context = new Context(state, settings.failoverLimit());
         context.setKinds(settings.kinds());
         this.probes = new ProbeScheduler(context, settings, this::onProbe);
-        this.monitor = new Monitor(context, settings.blankAfter(), probes, this::onRound, this::onQuorumRound);
+        this.monitor = new Monitor(context, settings.blankAfter(), probes, this::onRound);
     }
 
     /**
@@ -320,7 +316,6 @@ public final class Controller {
     private void update(Entry entry, RegisteredCluster cluster) {
         String alias = cluster.alias();
         entry.cluster = cluster;
-        entry.hasHadSelfFencing |= SelfFence.appliesTo(cluster);
         long millis = context.now().millis();
         entry.expiryMillis = LongStream.concat(
                         LongStream.of(pausedUntil, cluster.restrictions().cooldownUntil()),
@@ -394,14 +389,6 @@ public final class Controller {
         }
     }
 
-    private void onQuorumRound(NodeContact contact) {
-        clusters.forEach((alias, entry) -> {
-            if (entry.hasHadSelfFencing) {
-                control(alias, controller -> controller.onQuorumRound(contact));
-            }
-        });
-    }
-
     /** With many clusters, only news is shown before the periodic refresh: assessing a cluster after each probe would delay the probes. */
     private void refreshSoon(String alias, boolean isNews) {
         Entry entry = clusters.get(alias);
@@ -436,7 +423,7 @@ public final class Controller {
         ClusterStatus last = Objects.requireNonNullElse(before, ClusterStatus.INITIAL);
         ClusterStatus status = new Conditions(
                         entry.cluster,
-                        ask(alias, ClusterController::selfFenced).orElse(entry.shown),
+                        entry.shown,
                         readiness,
                         ask(alias, controller -> Optional.of(controller.handicaps()))
                                 .orElse(List.of()),

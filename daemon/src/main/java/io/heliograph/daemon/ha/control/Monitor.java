@@ -11,7 +11,6 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.Moment;
-import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
@@ -22,7 +21,6 @@ import io.heliograph.daemon.ha.rules.Membership;
 import io.heliograph.daemon.ha.rules.PromotionDetector;
 import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
 import io.heliograph.daemon.ha.rules.Replicas;
-import io.heliograph.daemon.ha.rules.SelfFence;
 import io.heliograph.daemon.ha.rules.Witnesses;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -41,7 +39,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
@@ -230,13 +227,9 @@ final class Monitor {
     private final Duration blankAfter;
     private final ProbeScheduler probes;
     private final Listener listener;
-    private final Consumer<NodeContact> onQuorumRound;
     private final Map<String, Progress> clusters = new LinkedHashMap<>();
     /** The start of the next round; null for at once. */
     private @Nullable Moment roundAt;
-
-    /** Earlier rounds compare no cluster, and only check the quorum; null for at once. */
-    private @Nullable Moment compareAt;
 
     private boolean isRoundRunning;
 
@@ -246,16 +239,7 @@ final class Monitor {
     /** Whether the last round had more than enough to compare, and all of it routine. */
     private boolean hasOnlyRoutine;
 
-    /**
-     * @param onQuorumRound gets each round that is late, or lacks the leader or a majority, and the next one; and each in which a node leaves or returns
-     */
-    Monitor(
-            Context context,
-            Duration blankAfter,
-            ProbeScheduler probes,
-            Listener listener,
-            Consumer<NodeContact> onQuorumRound) {
-        this.onQuorumRound = onQuorumRound;
+    Monitor(Context context, Duration blankAfter, ProbeScheduler probes, Listener listener) {
         this.context = context;
         this.blankAfter = blankAfter;
         this.probes = probes;
@@ -289,7 +273,6 @@ final class Monitor {
     /** A new leader counts rounds again, and at once. */
     void onLeadershipChanged() {
         roundAt = null;
-        compareAt = null;
         for (Progress progress : clusters.values()) {
             if (!progress.diagnosis.isHealthy() || progress.isDifferent) {
                 progress.changedAt = context.moment();
@@ -318,7 +301,7 @@ final class Monitor {
             return roundAt;
         }
         Map<String, RegisteredCluster> requested = new LinkedHashMap<>();
-        for (Progress progress : context.hasCome(compareAt) ? toCompare() : List.<Progress>of()) {
+        for (Progress progress : toCompare()) {
             progress.comparedAt = context.moment();
             progress.isOutdated = false;
             requested.put(progress.cluster.alias(), progress.cluster);
@@ -357,14 +340,7 @@ final class Monitor {
         roundAt = context.moment().plus(INTERVAL); // in case of an exception
         boolean isPrompt = round.received().since(round.sent()).compareTo(PROMPT_ROUND) < 0;
         roundSize = isPrompt ? Math.min(MAX_COMPARED, roundSize + SMALL_ROUND) : Math.max(SMALL_ROUND, roundSize / 2);
-        NodeContact before = context.contact();
-        NodeContact contact = context.contactOf(round);
-        context.setContact(contact);
-        if (!contact.hasLeaderNow()
-                || (before != null
-                        && (!before.hasLeaderNow() || before.isAnyNodeCutOff() != contact.isAnyNodeCutOff()))) {
-            onQuorumRound.accept(contact);
-        }
+        context.setContact(context.contactOf(round));
         noteChanges(round.value());
         requested.forEach((alias, cluster) -> {
             Progress progress = clusters.get(alias);
@@ -375,16 +351,7 @@ final class Monitor {
                 context.runFor(alias, () -> evaluate(progress, round));
             }
         });
-        Moment next = context.moment().plus(pauseAfter(round));
-        if (compareAt == null || !compareAt.isAfter(round.sent())) {
-            compareAt = next;
-        }
-        // self-fencing must notice a lost quorum in time
-        boolean mayFence = clusters.values().stream().anyMatch(progress -> SelfFence.appliesTo(progress.cluster));
-        roundAt = mayFence
-                ? Collections.min(
-                        List.of(next, context.moment().plus(contact.hasLeaderNow() ? FOLLOWER_INTERVAL : INTERVAL)))
-                : next;
+        roundAt = context.moment().plus(pauseAfter(round));
     }
 
     private Duration pauseAfter(Sample<?> round) {

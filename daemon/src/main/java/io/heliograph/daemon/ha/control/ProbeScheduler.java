@@ -8,7 +8,6 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
-import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ReceiverStall;
 import io.heliograph.daemon.ha.model.Report;
@@ -82,9 +81,6 @@ final class ProbeScheduler implements ClusterController.Probes {
 
     /** For this long after a change, a new master is likely to appear. */
     private static final Duration PROMOTION_PERIOD = Duration.ofSeconds(10);
-
-    /** Each server adds this much to the probe interval without a quorum. */
-    private static final Duration PROBE_COST = Duration.ofMillis(1);
 
     interface Listener {
         /**
@@ -172,8 +168,6 @@ final class ProbeScheduler implements ClusterController.Probes {
         private @Nullable Difference difference;
         /** Whether the next tick must consider its servers, even out of turn. */
         private boolean isOverdue;
-        /** Whether self-fencing needs fresh probes of all its servers. */
-        private boolean isWithoutQuorum;
         /** Whether it has had a turn since its last {@link #difference}. A throttled cluster is compared only then. */
         private boolean mayCompare;
 
@@ -324,7 +318,7 @@ final class ProbeScheduler implements ClusterController.Probes {
             awaitingNow += !isStable && cluster.awaitsPromotion() ? 1 : 0;
             boolean hasTurn = cluster.advanceTurn();
             cluster.mayCompare |= hasTurn;
-            if (hasTurn || cluster.isOverdue || cluster.isWithoutQuorum || (!isStable && !isThrottled(cluster))) {
+            if (hasTurn || cluster.isOverdue || (!isStable && !isThrottled(cluster))) {
                 cluster.isOverdue = false;
                 cluster.servers.forEach(target -> addIfDue(cluster, target, hasTurn, due));
             }
@@ -384,14 +378,6 @@ final class ProbeScheduler implements ClusterController.Probes {
             probeSoon(alias);
         }
         return isRecent;
-    }
-
-    @Override
-    public void setWithoutQuorum(String alias, boolean isWithoutQuorum) {
-        Cluster cluster = clusters.get(alias);
-        if (cluster != null) {
-            cluster.isWithoutQuorum = isWithoutQuorum;
-        }
     }
 
     @Override
@@ -494,11 +480,6 @@ final class ProbeScheduler implements ClusterController.Probes {
             if (cluster.validPromotion() == null) {
                 interval = Math.max(interval, Math.min(stableInterval, minInterval(cluster)));
             }
-        }
-        if (cluster.isWithoutQuorum) {
-            long affordable = Math.max(URGENT_INTERVAL.toNanos(), targets.size() * PROBE_COST.toNanos());
-            normal = Math.min(MASTER_INTERVAL.toNanos(), affordable);
-            interval = Math.min(interval, normal);
         }
         Moment before = target.probedAt;
         long since = before == null ? interval : context.moment().since(before).toNanos();
@@ -729,13 +710,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         Set<String> changed = new HashSet<>();
         Map<String, HostPort> named = new HashMap<>();
         Map<String, Map<HostPort, ProbeResult>> results = new HashMap<>();
-        Set<HostPort> unreachable = new HashSet<>();
         clusters.forEach((alias, cluster) -> {
-            if (cluster.registered.policy().isAsynchronous()) {
-                cluster.servers.stream()
-                        .filter(Target::isUnreachable)
-                        .forEach(target -> unreachable.add(target.address));
-            }
             if (cluster.isUnpublished() && context.isWithin(Controller.HOOK_VALIDITY, cluster.changedAt)) {
                 changed.add(alias);
             }
@@ -750,7 +725,6 @@ final class ProbeScheduler implements ClusterController.Probes {
                 context.runFor(alias, () -> results.put(alias, report(alias)));
             }
         });
-        NodeContact contact = context.contact();
         return new Report(
                 context.kinds(),
                 differences,
@@ -759,11 +733,8 @@ final class ProbeScheduler implements ClusterController.Probes {
                 results,
                 deadMasters,
                 settings.hooks(),
-                unreachable,
                 settings.node(),
-                context.isLeader() && contact != null ? contact.nodes() : Set.of(),
                 settings.dataCentre(),
-                contact != null && contact.hasLeaderNow(),
                 overload.holds());
     }
 

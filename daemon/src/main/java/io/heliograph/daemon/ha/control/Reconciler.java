@@ -155,7 +155,6 @@ final class Reconciler {
     }
 
     private Roles roles(RegisteredCluster cluster, ClusterView view, ClusterView probes) {
-        memory.setAnyNodeCutOff(context.isAnyNodeCutOff());
         return new Roles(
                 cluster,
                 view,
@@ -191,10 +190,7 @@ final class Reconciler {
                 .filter(Action.Run.class::isInstance)
                 .map(Action.Run.class::cast)
                 .toList();
-        boolean isTimeCritical = actions.contains(new Action.AwaitLeaseRenewal())
-                || runs.stream()
-                        .anyMatch(run -> run.operation() instanceof Operation.DisconnectClients
-                                || run.operation() instanceof Operation.SetSign);
+        boolean isTimeCritical = runs.stream().anyMatch(run -> run.operation() instanceof Operation.DisconnectClients);
         Duration pause = runs.isEmpty() || isTimeCritical
                 ? POLL_INTERVAL
                 : lastRuns.containsAll(runs) ? RETRY_INTERVAL : Duration.ZERO;

@@ -95,23 +95,6 @@ public final class ConditionText {
                 + Advice.text(Condition.SEMI_SYNC_LEFT_ON, alias, master);
     }
 
-    public static String selfFenced(HostPort master, String cause) {
-        return master + " was demoted, because " + cause;
-    }
-
-    public static String selfFencedAdvice(String command) {
-        return "any leader that reaches it makes it writable, unless it has been replaced. If you are sure that no other"
-                + " node has promoted a replica, run " + command;
-    }
-
-    public static String selfFencingFailed(HostPort master) {
-        return master + " may have been replaced, and this node, which has no quorum, cannot demote it";
-    }
-
-    public static String selfFencingCause(HostPort unconfirmed) {
-        return "this node has no quorum, and cannot confirm that " + unconfirmed + " receives from the master";
-    }
-
     public static String masterInMaintenance(String until) {
         return "the master is unreachable, and is in maintenance " + until;
     }

@@ -97,12 +97,6 @@ public final class ReadinessText {
                 + ", so that a failure cannot be told from a network partition";
     }
 
-    public static String unfenced(HostPort master) {
-        return master
-                + " may still accept writes: the node that was cut off with it does not self-fence, because of a pause,"
-                + " maintenance, or replicas that were down. Fence " + master + " first";
-    }
-
     public static String stillConnected(HostPort replica) {
         return replica + " is still connected to the master, which may be alive";
     }
@@ -144,9 +138,9 @@ public final class ReadinessText {
                 + " until another one is back";
     }
 
-    public static String notFenced(String limit, boolean isSelfFencing) {
-        return "if the master is only cut off, it is " + TimelineText.notFenced(isSelfFencing) + ". "
-                + meaningOfLimit(limit) + "; to bound the total, set hooks.fence";
+    public static String notFenced(String limit) {
+        return "if the master is only cut off, it is " + TimelineText.NOT_FENCED + ". " + meaningOfLimit(limit)
+                + "; to bound the total, set hooks.fence";
     }
 
     public static String fencedByHook(String limit) {
@@ -163,23 +157,6 @@ public final class ReadinessText {
         return "read_only would not fence " + master + ", because these connected users can write despite it: "
                 + String.join(", ", users)
                 + "; if they write, revoke READ ONLY ADMIN from them, and from their roles";
-    }
-
-    public static String priceOfSelfFencing(long seconds) {
-        return "self-fencing is on: if a node loses its quorum and a replica, and no leader reaches the master, this master becomes read-only"
-                + " within " + seconds + " s, whatever the failover delay";
-    }
-
-    public static String selfFencesWithout(String dataCentre) {
-        return "if " + dataCentre + " fails, this master becomes read-only";
-    }
-
-    /** @param dataCentre the master's; null if it is not declared */
-    public static String noNodeToSelfFence(HostPort master, @Nullable String dataCentre) {
-        return "self-fencing needs a node beside the master: "
-                + (dataCentre == null
-                        ? "declare the data centre of " + master
-                        : "no node with a login and node.data-centre " + dataCentre + " responds");
     }
 
     public static String maxDataLossTooShort(String needed) {

@@ -30,7 +30,6 @@ public final class ServerClauses {
             "can still acknowledge commits: its applier is stopped, and stopping its receiver would discard its relay log";
     public static final String RESTARTED_UNVERIFIED =
             "was restarted, and may have lost transactions that no other replica has";
-    public static final String AWAITING_SELF_FENCE = "may be isolated; waiting for self-fencing";
     public static final String BEING_FENCED = "is being fenced";
     public static final String APPLYING_RELAY_LOG = "is applying its relay log";
     public static final String PUBLISHED_BUT_UNREACHABLE = "is published, but unreachable";

@@ -26,6 +26,8 @@ public final class TimelineText {
     public static final String FENCED_BY_HOOK = "the fence hook succeeded";
     public static final String HOOKS_SKIPPED = "all hooks skipped, as the operator has asked; do their work by hand";
 
+    static final String NOT_FENCED = "not fenced: writes that the old master still accepts are lost";
+
     private TimelineText() {}
 
     public static String demotionFailed(HostPort master, String cause) {
@@ -89,14 +91,9 @@ public final class TimelineText {
     }
 
     /** @param notReceived the period that the candidate may lack; null if it is unknown */
-    public static String lostWithoutFence(@Nullable String notReceived, boolean isSelfFencing) {
-        return notFenced(isSelfFencing) + "; the new master may also lack "
+    public static String lostWithoutFence(@Nullable String notReceived) {
+        return NOT_FENCED + "; the new master may also lack "
                 + (notReceived == null ? "an unknown period" : notReceived) + " of writes from before it was last seen";
-    }
-
-    static String notFenced(boolean isSelfFencing) {
-        return "not fenced: writes that the old master still accepts are lost"
-                + (isSelfFencing ? " (self-fencing may end them, but the leader cannot confirm that)" : "");
     }
 
     public static String mayStillAcceptWrites(HostPort master, String receivers) {

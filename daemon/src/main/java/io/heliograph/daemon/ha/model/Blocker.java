@@ -83,7 +83,6 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         HOOK_VETO(true),
         ASYNCHRONOUS(false),
         SPLIT_BRAIN(false),
-        UNFENCED(false),
         /** A data centre would not receive the new master. Never blocks a failover. */
         UNDELIVERABLE(true),
         /** A running switchover or failover waits for a server. */

@@ -12,7 +12,8 @@ import java.util.Set;
  * @param aliveMillis its last sign of life, an error included; {@link ServerHistory#NEVER} for none
  * @param silentMillis when the first probe after that sign of life was sent
  * @param downBefore replicas that were already unreachable while the master still responded
- * @param selfFencing as of that sign of life
+ * @param localNodes the ids of the nodes in the master's data centre that responded at its last sign of life; of all
+ *     nodes, if that data centre is not declared. Empty without a maximum data loss
  * @param excluded the replicas that its readiness excluded then; a node that has restarted since does not know them
  */
 public record MasterEvidence(
@@ -20,23 +21,13 @@ public record MasterEvidence(
         long aliveMillis,
         long silentMillis,
         List<HostPort> downBefore,
-        SelfFencing selfFencing,
+        Set<String> localNodes,
         List<HostPort> excluded) {
 
     /**
      * @param ageMillis when the probe was sent: the master had at least {@code gtids} from then on, and no more before
      */
     public record Position(long ageMillis, GtidSet gtids) {}
-
-    /**
-     * What a node that is cut off together with the master will do.
-     *
-     * @param replicas it demotes the master unless all of these receive from it; empty if it never does
-     * @param nodes the ids of the responding nodes in the master's data centre; of all, if that is not declared
-     */
-    public record SelfFencing(List<HostPort> replicas, Set<String> nodes) {
-        public static final SelfFencing NONE = new SelfFencing(List.of(), Set.of());
-    }
 
     /** Adds the time that has passed since the node computed the ages. */
     public MasterEvidence olderBy(long millis) {
@@ -47,7 +38,7 @@ public record MasterEvidence(
                 aliveMillis + millis,
                 silentMillis + millis,
                 downBefore,
-                selfFencing,
+                localNodes,
                 excluded);
     }
 }

@@ -16,11 +16,8 @@ import java.util.Set;
  * @param clusters probe results by alias, for the requested clusters
  * @param deadMasters evidence by alias, for the requested clusters whose master it cannot reach
  * @param hooks those that are configured on it
- * @param unreachable the servers that did not respond to its last probe; only those of asynchronous clusters, whose self-fencing needs them
  * @param node its id
- * @param followers if it leads the group, the ids of the voters that responded to its last round; otherwise empty
  * @param dataCentre its {@code node.data-centre}
- * @param hasLeader see {@link NodeContact#hasLeaderNow}, for its own last round
  * @param isOverloaded whether it cannot keep up with its probes
  */
 public record Report(
@@ -31,11 +28,8 @@ public record Report(
         Map<String, Map<HostPort, ProbeResult>> clusters,
         Map<String, MasterEvidence> deadMasters,
         Set<Hook> hooks,
-        Set<HostPort> unreachable,
         String node,
-        Set<String> followers,
         String dataCentre,
-        boolean hasLeader,
         boolean isOverloaded) {
 
     /** Adds the time that the request has taken to every age. */
@@ -48,19 +42,6 @@ public record Report(
         });
         Map<String, MasterEvidence> evidence = new HashMap<>(deadMasters);
         evidence.replaceAll((alias, each) -> each.olderBy(millis));
-        return new Report(
-                kinds,
-                differences,
-                changed,
-                named,
-                older,
-                evidence,
-                hooks,
-                unreachable,
-                node,
-                followers,
-                dataCentre,
-                hasLeader,
-                isOverloaded);
+        return new Report(kinds, differences, changed, named, older, evidence, hooks, node, dataCentre, isOverloaded);
     }
 }

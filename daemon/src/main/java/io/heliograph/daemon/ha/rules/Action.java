@@ -35,9 +35,6 @@ public sealed interface Action {
     /** Asks for another round soon, because something is about to change. */
     record Poll() implements Action {}
 
-    /** As {@link Poll}, because the {@link io.heliograph.daemon.db.Sign.Lease} will be due. That can continue for days, so no reparent waits for it. */
-    record AwaitLeaseRenewal() implements Action {}
-
     /** Asks every node to make the old master read-only, and whether its stores have blanked the keys. */
     record FenceThroughPeers() implements Action {}
 

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param view the latest result of each server, with errant transactions
  * @param evidence of each node that cannot reach the master; otherwise this node's
- * @param isolation whether the master may be isolated, and what would fence it
+ * @param isolation whether the master may be isolated
  * @param probeIntervalMillis between two probes of the master
  * @param pausedUntil the end of the cluster's or the group's pause, in milliseconds since 1970
  * @param millis the wall clock, for pauses, maintenance and the cooldown
@@ -72,8 +72,7 @@ public record Assessment(
                     .forEach(
                             server -> blockers.add(privilegeBlocker(server, ReadinessText.RECEIVER_CANNOT_BE_STOPPED)));
         }
-        (isAsynchronous() ? confirmAsynchronous().or(this::confirmSelfFencing) : confirmSemiSync())
-                .ifPresent(blockers::add);
+        (isAsynchronous() ? confirmAsynchronous() : confirmSemiSync()).ifPresent(blockers::add);
         if (blockers.isEmpty() && isHeldByLimit && isMasterDead) {
             blockers.add(new Blocker(
                     Blocker.Kind.FAILOVER_LIMIT, null, ReadinessText.FAILOVER_LIMIT, Commands.RELEASE_FAILOVERS));
@@ -113,20 +112,16 @@ public record Assessment(
     }
 
     /**
-     * Whether the master is read-only because it has restarted or was self-fenced, and may be made writable again. That replaces no server, so
-     * the cooldown does not prevent it; a pause does. A restart is what maintenance is for, so only a self-fence waits for its end.
+     * Whether the master is read-only because it has restarted, and may be made writable again. That replaces no server, so
+     * the cooldown does not prevent it; a pause does. Maintenance does not, because a restart is what it is for.
      */
     public boolean mayRepromoteMaster() {
         ProbeResult master = at(master());
-        boolean isSelfFenced = SelfFence.hasFenced(master)
-                && !cluster.isChangingMaster()
-                && !cluster.isInMaintenance(master(), millis)
-                && view.results().noneMatch(ProbeResult::writable);
         boolean hasRestarted = Replicas.known(cluster, master())
                 .filter(known -> !known.runId().isEmpty()
                         && !known.runId().equals(master.server().runId()))
                 .isPresent();
-        return (hasRestarted || isSelfFenced)
+        return hasRestarted
                 && master.isReachable()
                 && !master.writable()
                 && master.source() == null
@@ -394,29 +389,10 @@ public record Assessment(
                 .findFirst();
     }
 
-    private boolean hasLocalNode() {
-        return Isolation.dataCentreOfMaster(cluster) != null
-                && !isolation.lastKnown().nodes().isEmpty();
-    }
-
     /** Whether the master is known to stop, or a node beside it has lost it or has vanished, too. The failure of a data centre must not block. */
     private boolean canDoWithoutVanishedReplicas() {
         // without declared data centres, a node that has vanished together with the master is taken to be beside it
-        return fencing.hasHook() || isolation.isRefusing() || hasLocalNode() || isolation.hasNodeVanished();
-    }
-
-    /** A node that is cut off with the master does not learn that a pause or maintenance has ended, or that a replica is back. */
-    private Optional<Blocker> confirmSelfFencing() {
-        boolean holdsLease = isolation.lastKnown().replicas().stream()
-                .anyMatch(server -> at(server).isReachable());
-        return fencing.hasHook()
-                        || isolation.isRefusing()
-                        || !isolation.hasNodeVanished()
-                        || holdsLease
-                        || !SelfFence.appliesTo(cluster)
-                ? Optional.empty()
-                : Optional.of(new Blocker(
-                        Blocker.Kind.UNFENCED, master(), ReadinessText.unfenced(master()), forceFailover(null)));
+        return fencing.hasHook() || isolation.isRefusing() || isolation.hasLocalNode() || isolation.hasNodeVanished();
     }
 
     private boolean isDirectOrDetached(HostPort server) {
@@ -477,7 +453,7 @@ public record Assessment(
         if (isUnconfirmed || safe.stream().allMatch(server -> placement.isSameDataCentre(master(), server))) {
             warnings.add(ReadinessText.dataCentreFailure(placement.dataCentres().get(master())));
         }
-        warnings.addAll(fencing.warnings(cluster, hasLocalNode()));
+        warnings.addAll(fencing.warnings(cluster));
         // warn of a limit below two probe intervals: the replicas can lack the master's last sampled position
         if (isAsynchronous() && cluster.policy().maxDataLossMillis() < 2 * probeIntervalMillis) {
             warnings.add(ReadinessText.maxDataLossTooShort(DataLoss.seconds(2 * probeIntervalMillis)));

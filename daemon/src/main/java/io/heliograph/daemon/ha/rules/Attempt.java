@@ -35,8 +35,6 @@ public final class Attempt {
     final Streak fencedByPeers = new Streak();
     /** The peers have not finished fencing the old master. */
     final Streak fencingThroughPeers = new Streak();
-    /** No reachable replica receives from the old master. */
-    final Streak receiversStopped = new Streak();
     /** The reparent is in the phase {@code REPOINTING}. */
     final Streak repointing = new Streak();
 
@@ -70,9 +68,6 @@ public final class Attempt {
     List<HostPort> addressesOfOldMaster = List.of();
 
     int clientChecks;
-
-    /** Whether the master has accepted or refused a lease since it became read-only. */
-    boolean hasTriedLease;
 
     private final long id;
     private final Hooks hooks;
@@ -125,11 +120,6 @@ public final class Attempt {
     public void completed(Action.Run run, Outcome<?> outcome) {
         Operation<?> operation = run.operation();
         Object value = outcome.value();
-        if (operation instanceof Operation.SetSign) {
-            hasTriedLease = value != null || outcome.state() == Outcome.State.ERROR;
-        } else if (operation instanceof Operation.Demote) {
-            hasTriedLease = false;
-        }
         if (value == null) {
             errors.put(run.server(), outcome.message());
             if (operation instanceof Operation.Demote && outcome.state() == Outcome.State.ERROR) {

@@ -27,8 +27,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Decides which replicas may be promoted, and why the others may not. Readiness, preflight checks, a running failover and the lease of
- * self-fencing all ask this class; {@link Ranking} orders the candidates.
+ * Decides which replicas may be promoted, and why the others may not. Readiness, preflight checks and a running
+ * failover all ask this class; {@link Ranking} orders the candidates.
  *
  * <p>A replica can have <em>faults</em>, which its status shows, and <em>restrictions</em>, which come from the cluster's settings. Both
  * are blockers, unless the operator's request overrides them. What blockers remain decides its {@link Standing}.
@@ -239,16 +239,6 @@ public final class Candidates {
     static Candidates forRequest(
             RegisteredCluster cluster, ClusterView view, Request request, Observations observations, long millis) {
         return new Candidates(cluster, view, request, observations, request.isFailover(), millis);
-    }
-
-    /** The replicas that the cluster's settings allow an automatic failover to promote, whatever their state. */
-    static List<HostPort> allowedBySettings(RegisteredCluster cluster, long millis) {
-        return replicasOf(cluster)
-                .filter(server -> !cluster.policy().noPromote().contains(server)
-                        && !cluster.roles().isOutOfService(server)
-                        && !cluster.isInMaintenance(server, millis)
-                        && !isInOtherDataCentre(cluster, server))
-                .toList();
     }
 
     // ---- results

@@ -62,49 +62,17 @@ public record Diagnosis(
     /** A condition that no probe has revealed. */
     public static Diagnosis of(RegisteredCluster cluster, Condition condition) {
         Verdict verdict = Verdict.keep(condition);
-        return alone(
-                cluster,
-                verdict,
-                Advice.text(condition, cluster.alias(), cluster.master().address()),
-                "");
+        HostPort master = cluster.master().address();
+        ActiveCondition shown = condition == Condition.NONE
+                ? null
+                : shown(verdict, Advice.text(condition, cluster.alias(), master), "");
+        return new Diagnosis(verdict, master, shown, List.of());
     }
 
     /** For a cluster with a running reparent. */
     public static Diagnosis running(RegisteredCluster cluster) {
         boolean isFailover = Objects.requireNonNull(cluster.reparentOrNull()).isFailover();
         return of(cluster, isFailover ? Condition.FAILOVER_RUNNING : Condition.SWITCHOVER_RUNNING);
-    }
-
-    /** For a master that this node has demoted, while it has no quorum. */
-    public static Diagnosis selfFenced(RegisteredCluster cluster, HostPort unconfirmed) {
-        HostPort master = cluster.master().address();
-        return alone(
-                cluster,
-                new Verdict(
-                        null,
-                        Condition.MASTER_READ_ONLY,
-                        ConditionText.selfFenced(master, selfFencingCause(unconfirmed))),
-                ConditionText.selfFencedAdvice(Commands.makeWritable(master)),
-                "");
-    }
-
-    /** For a master that this node, which has no quorum, must demote, but cannot. */
-    public static Diagnosis selfFencingFailed(RegisteredCluster cluster, String error, String command) {
-        HostPort master = cluster.master().address();
-        return alone(
-                cluster,
-                new Verdict(null, Condition.STALE_WRITABLE_SERVER, ConditionText.selfFencingFailed(master)),
-                error,
-                command);
-    }
-
-    public static String selfFencingCause(HostPort unconfirmed) {
-        return ConditionText.selfFencingCause(unconfirmed);
-    }
-
-    private static Diagnosis alone(RegisteredCluster cluster, Verdict verdict, String advice, String command) {
-        ActiveCondition shown = verdict.condition() == Condition.NONE ? null : shown(verdict, advice, command);
-        return new Diagnosis(verdict, cluster.master().address(), shown, List.of());
     }
 
     private static ActiveCondition shown(Verdict verdict, String advice, String command) {

@@ -17,6 +17,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +37,7 @@ public final class Evidence {
 
     private final Map<HostPort, Moment> unreachableSince = new LinkedHashMap<>();
 
-    private MasterEvidence.SelfFencing selfFencing = MasterEvidence.SelfFencing.NONE;
+    private Set<String> localNodes = Set.of();
     private Streak withoutSemiSync = new Streak();
     private @Nullable Moment alive;
     private @Nullable Moment silent;
@@ -68,9 +69,9 @@ public final class Evidence {
         }
     }
 
-    /** Call for each sign of life of the master: a node that is cut off together with it learns nothing later. */
-    public void setSelfFencing(MasterEvidence.SelfFencing current) {
-        selfFencing = current;
+    /** Call for each sign of life of the master. See {@link MasterEvidence#localNodes}. */
+    public void setLocalNodes(Set<String> current) {
+        localNodes = current;
     }
 
     private void observeMaster(RegisteredCluster cluster, Sample<ServerStatus> probe) {
@@ -121,7 +122,7 @@ public final class Evidence {
                                 && lastAlive.isAfter(each.getValue().plus(DOWN_BEFORE_MASTER)))
                         .map(Map.Entry::getKey)
                         .toList(),
-                selfFencing,
+                localNodes,
                 List.copyOf(excluded));
     }
 

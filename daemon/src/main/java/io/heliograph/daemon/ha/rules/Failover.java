@@ -93,7 +93,6 @@ final class Failover {
                 this::catchUpFromDonor,
                 this::drainCandidate,
                 this::fenceIsolatedMaster,
-                this::awaitSelfFencing,
                 () -> Stream.concat(runPrePromoteHook().stream(), repeatFenceThroughPeers().stream())
                         .toList(),
                 this::publishCandidate);
@@ -198,7 +197,6 @@ final class Failover {
                 .filter(server -> Replicas.isReceiverStarted(round.at(server)) && !mayStayBelow(server))
                 .flatMap(server -> stopReceiver(server).stream())
                 .toList();
-        round.attempt().receiversStopped.observe(round.sample(), stops.isEmpty());
         return Stream.concat(stops.stream(), disableAcksOfStoppedReplicas().stream())
                 .toList();
     }
@@ -384,7 +382,7 @@ final class Failover {
         return needsPeersToFence() && !isOver ? List.of(new Action.FenceThroughPeers()) : List.of();
     }
 
-    /** A node with a quorum does not self-fence, and can reach the master again during the wait or a hook. */
+    /** A node can reach the master again while a hook runs. */
     private List<Action> repeatFenceThroughPeers() {
         Moment asked = round.attempt().peersRespondedAt;
         boolean isRecent = asked != null
@@ -394,15 +392,6 @@ final class Failover {
 
     private boolean needsPeersToFence() {
         return isAutomatic() ? mayLoseData() : cluster.policy().isAsynchronous() && !round.isReachable(master);
-    }
-
-    /** Gives a node that is cut off together with the master the time to demote it; see {@link SelfFence}. */
-    private List<Action> awaitSelfFencing() {
-        Attempt attempt = round.attempt();
-        boolean isOver = attempt.receiversStopped.heldFor(Isolation.PROMOTION_DELAY) || attempt.refusingSince != null;
-        return isOver || !SelfFence.appliesTo(cluster) || round.isReachable(master) || isFencedByHook()
-                ? List.of()
-                : Round.await(master, ServerClauses.AWAITING_SELF_FENCE, "");
     }
 
     /** Without the hook, a master that has returned writable, but lacks transactions, is fenced only after the publication. */

@@ -6,23 +6,20 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the majority knows about whether an unreachable master is dead or only isolated, and whether a {@link SelfFence} demotes it.
+ * What the majority knows about whether an unreachable master is dead or only isolated.
  *
- * @param lastKnown self-fencing as of the master's last sign of life
+ * @param hasLocalNode whether a node with a login ran in the master's declared data centre at its last sign of life
  * @param hasNodeVanished whether a node that may be beside the master has vanished together with it
  * @param isRefusing whether the master's port refuses connections, which proves that it accepts no writes
  */
-public record Isolation(MasterEvidence.SelfFencing lastKnown, boolean hasNodeVanished, boolean isRefusing) {
-
-    /** {@link SelfFence#TIMEOUT}, and a margin for a slow statement and for the drift of the monotonic clocks. */
-    public static final Duration PROMOTION_DELAY = SelfFence.TIMEOUT.plusMillis(500);
+public record Isolation(boolean hasLocalNode, boolean hasNodeVanished, boolean isRefusing) {
 
     /**
      * @param evidence of at least one node
@@ -30,14 +27,15 @@ public record Isolation(MasterEvidence.SelfFencing lastKnown, boolean hasNodeVan
      */
     public static Isolation of(
             RegisteredCluster cluster, List<MasterEvidence> evidence, @Nullable NodeContact contact) {
-        MasterEvidence.SelfFencing lastKnown = evidence.stream()
+        Set<String> localNodes = evidence.stream()
                 .min(Comparator.comparingLong(MasterEvidence::aliveMillis))
                 .orElseThrow()
-                .selfFencing();
+                .localNodes();
+        boolean hasLocalNode = dataCentreOfMaster(cluster) != null && !localNodes.isEmpty();
         if (contact == null) {
-            return new Isolation(lastKnown, false, false);
+            return new Isolation(hasLocalNode, false, false);
         }
-        return new Isolation(lastKnown, !contact.nodes().containsAll(lastKnown.nodes()), isRefusing(cluster, contact));
+        return new Isolation(hasLocalNode, !contact.nodes().containsAll(localNodes), isRefusing(cluster, contact));
     }
 
     /** Whether the master's port refuses every node, or one beside it: a firewall between two data centres can reject connections, too. */

@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * What a failover says about its old master: whether that is fenced, and what is lost. <b>A total needs proof of when the old master stopped
- * accepting writes.</b> A self-fence is none, because the node that is cut off with the master may have failed, too.
+ * accepting writes.</b>
  */
 final class LossReport {
 
@@ -60,8 +60,7 @@ final class LossReport {
         if (!isFencedBySemiSync() && !isSeenReadOnly()) {
             parts.add(fence().map(fence -> total(fence, promoted))
                     .orElse(TimelineText.lostWithoutFence(
-                            round.loss().millis(promoted).map(DataLoss::seconds).orElse(null),
-                            SelfFence.appliesTo(round.cluster()))));
+                            round.loss().millis(promoted).map(DataLoss::seconds).orElse(null))));
         }
         return String.join("; ", parts);
     }

@@ -48,11 +48,8 @@ final class Promotion {
                         this::checkForRival,
                         this::checkForLostTransactions,
                         this::fenceOldMaster,
-                        this::leaveLease,
                         this::promoteMaster)
-                : complete(reconciling.stream().allMatch(Action.AwaitLeaseRenewal.class::isInstance)
-                        && round.at(master).writable()
-                        && !isAnyServerBusy());
+                : complete(reconciling.isEmpty() && round.at(master).writable() && !isAnyServerBusy());
     }
 
     // ---- promoting
@@ -110,13 +107,6 @@ final class Promotion {
                         .filter(server -> !server.equals(master) && Replicas.isPromoted(round.at(server)))
                         .flatMap(server -> Round.run(server, new Operation.Fence()).stream())
                         .toList();
-    }
-
-    /** Without a lease, a node that is cut off would take the promotion for the operator's, and no longer fence the master. */
-    private List<Action> leaveLease() {
-        return (SelfFence.hasFenced(round.at(master)) || round.roles().needsLease()) && !attempt.hasTriedLease
-                ? round.roles().renewLease()
-                : List.of();
     }
 
     private List<Action> promoteMaster() {

@@ -75,7 +75,6 @@ public final class RoleMemory {
 
     private final RebuildMemory rebuilds = new RebuildMemory();
     private Work work = new Work();
-    private boolean isAnyNodeCutOff;
 
     /** The replicas that had enabled scheduled events when those were last read. */
     private final Set<HostPort> runningEvents = new HashSet<>();
@@ -101,10 +100,6 @@ public final class RoleMemory {
     }
 
     // ---- inputs
-
-    public void setAnyNodeCutOff(boolean isCutOff) {
-        isAnyNodeCutOff = isCutOff;
-    }
 
     /** Call when the term, the master or the reparent has changed. */
     public void forgetWork() {
@@ -248,10 +243,6 @@ public final class RoleMemory {
     }
 
     // ---- the master
-
-    boolean isAnyNodeCutOff() {
-        return isAnyNodeCutOff;
-    }
 
     boolean hasLackedAcksFor(Duration duration) {
         return lacksAcks.heldFor(duration);

@@ -7,7 +7,6 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Operation.Acks;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.db.Sign;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Hook;
@@ -64,9 +63,6 @@ public final class Roles {
 
     /** With at most this semi-sync timeout, the default of the servers, a master without ACKs is left to fall back by itself. */
     static final long ORDINARY_TIMEOUT_MILLIS = 10_000;
-
-    /** Well below the lease of {@link SelfFence}, which must survive a round that waits for a slow server. */
-    private static final Duration LEASE_INTERVAL = Duration.ofMillis(400);
 
     private static final List<Action> POLL = List.of(new Action.Poll());
 
@@ -139,7 +135,6 @@ public final class Roles {
                         ? prefetchPurgedGtids()
                         : Round.firstOf(semiSync::releaseCommits, this::maintainMaster));
         if (hasWritableMaster()) {
-            actions.addAll(maintainSign());
             maintainedReplicas().forEach(server -> actions.addAll(maintainReplica(server)));
         }
         return actions.stream().distinct().toList();
@@ -505,34 +500,6 @@ public final class Roles {
         return state.isProtected() && status.usesConnections(100) && status.lacksSemiSyncClients() ? POLL : List.of();
     }
 
-    /** Keeps a node that is cut off from self-fencing. That node may not know of a pause or maintenance, so neither matters. */
-    List<Action> maintainSign() {
-        ServerStatus status = at(master).server();
-        if (!needsLease()) {
-            return removeSign(master);
-        }
-        boolean isFresh = status.sign() instanceof Sign.Lease lease
-                && Math.abs(status.clockMillis() - lease.readAt()) < LEASE_INTERVAL.toMillis();
-        return isFresh ? List.of(new Action.AwaitLeaseRenewal()) : renewLease();
-    }
-
-    /** A lease that has begun continues after self-fencing is turned off, until that node is back and knows. */
-    boolean needsLease() {
-        return memory.isAnyNodeCutOff()
-                && (SelfFence.appliesTo(cluster) || at(master).server().sign() instanceof Sign.Lease);
-    }
-
-    List<Action> renewLease() {
-        return Round.run(
-                master, new Operation.SetSign(new Sign.Lease(at(master).server().clockMillis())));
-    }
-
-    private List<Action> removeSign(HostPort server) {
-        return at(server).server().sign().equals(Sign.NONE)
-                ? List.of()
-                : Round.run(server, new Operation.SetSign(Sign.NONE));
-    }
-
     private boolean inheritsSemiSync() {
         return state.has(master, Flag.ENABLE_SEMI_SYNC) && !cluster.policy().isLossless();
     }
@@ -577,8 +544,7 @@ public final class Roles {
                 () -> restartEndedReceiver(server),
                 () -> admitReceiver(server),
                 () -> makeReadOnly(server),
-                () -> disableEvents(server),
-                () -> isLeftToOperator(server) ? List.of() : removeSign(server));
+                () -> disableEvents(server));
     }
 
     private List<Action> rejoin(HostPort server) {

@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /**
  * The input of the rules for one round of a running reparent. Every action is idempotent, and the phase is in the log, so that a new leader
@@ -49,22 +48,11 @@ public record Round(
         }
         List<Action> actions = new ArrayList<>(reconciling);
         if (cluster.isDemoting()) {
-            actions.addAll(
-                    reparent().isFailover() ? new Failover(this).next() : withLease(new Switchover(this).next()));
+            actions.addAll(reparent().isFailover() ? new Failover(this).next() : new Switchover(this).next());
         } else {
             actions.addAll(new Promotion(this).next(reconciling));
         }
         return actions.stream().distinct().toList();
-    }
-
-    /** A switchover can wait for its hook while the master is still at work. Unlike a failover, it does not rely on the lease to end. */
-    private List<Action> withLease(List<Action> switchover) {
-        boolean isWaiting =
-                at(reparent().from()).writable() && switchover.stream().noneMatch(Action.Run.class::isInstance);
-        return isWaiting && roles.needsLease()
-                ? Stream.concat(switchover.stream(), roles.maintainSign().stream())
-                        .toList()
-                : switchover;
     }
 
     /** Returns the actions of the first phase that has any. */

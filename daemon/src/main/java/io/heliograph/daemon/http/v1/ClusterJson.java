@@ -130,8 +130,7 @@ public record ClusterJson(LocalNode node, LiveController controller) {
                         server.toString(), placement.dataCentres().get(server)));
         json.put("autoFailover", policy.isAutomatic())
                 .put("autoRebuild", policy.isAutoRebuild())
-                .put("strict", policy.isStrict())
-                .put("selfFencing", policy.isSelfFencing());
+                .put("strict", policy.isStrict());
         long maxDataLoss = policy.maxDataLossMillis();
         json.put("maxDataLoss", maxDataLoss == 0 ? null : Durations.text(Duration.ofMillis(maxDataLoss)));
         json.put("failoverDelay", Durations.shortText(policy.timing().delayMillis()));

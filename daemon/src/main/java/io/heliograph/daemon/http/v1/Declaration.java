@@ -85,7 +85,6 @@ public final class Declaration {
                         SemiSync.NONE,
                         wanted.isStrict(),
                         wanted.maxDataLossMillis(),
-                        wanted.isSelfFencing(),
                         wanted.noPromote(),
                         wanted.timing(),
                         false),

@@ -252,7 +252,7 @@ public record DryRuns(LocalNode node, LiveController controller) {
                 switch (forecast.reaction()) {
                     case FAILOVER -> "The master is dead, so this would trigger an automatic failover at once";
                     case FAILOVER_AFTER_DELAY -> "The master is unreachable, so an automatic failover can follow at any moment";
-                    case REPROMOTION -> "The master is read-only after a restart or a self-fence, and would be made writable again at once";
+                    case REPROMOTION -> "The master is read-only after a restart, and would be made writable again at once";
                     case CONTINUE_FAILOVER -> "The running failover would no longer wait, and would replace the master";
                     case NONE -> forecast.holds().isEmpty()
                             ? ""

@@ -218,7 +218,6 @@ public record SettingsApi(
                         .withTiming(next.policy().timing())
                         .withStrict(next.policy().isStrict())
                         .withAutoRebuild(next.policy().isAutoRebuild())
-                        .withSelfFencing(next.policy().isSelfFencing())
                         .equals(next.policy());
         WriteOutcome outcome = next.policy().isAutomatic() && !isVerified
                 ? enableAutoFailover(cluster, next, patch.isForced())

@@ -41,7 +41,6 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
             "autoRebuild",
             "strict",
             "maxDataLoss",
-            "selfFencing",
             "failoverDelay",
             "stallTimeout",
             "cooldown",
@@ -94,10 +93,6 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
             throw HttpProblem.badRequest(
                     "--strict needs semi-synchronous replication, and cannot be combined with a maximum data loss; add --no-strict or --max-data-loss none");
         }
-        if (policy.isSelfFencing() && policy.maxDataLossMillis() == 0) {
-            throw HttpProblem.badRequest(
-                    "--self-fencing needs a maximum data loss, because semi-sync fences the master by itself; add --max-data-loss 5s or --no-self-fencing");
-        }
         if (policy.isAutoRebuild() && !policy.isAutomatic()) {
             throw HttpProblem.badRequest(
                     "--auto-rebuild needs automatic failover; add --auto-failover or --no-auto-rebuild");
@@ -140,7 +135,6 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
                 Json.text(body, "maxDataLoss")
                         .map(SettingsPatch::maxDataLossMillis)
                         .orElse(current.maxDataLossMillis()),
-                Fields.optionalFlag(body, "selfFencing").orElse(current.isSelfFencing()),
                 serverList("noPromote", current.noPromote(), servers),
                 timing(current.timing()),
                 // turning automatic failover off, perhaps in an emergency, must not need a second option

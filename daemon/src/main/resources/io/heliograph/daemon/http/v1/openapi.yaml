@@ -156,7 +156,6 @@ paths:
                 prefer: { description: "Servers to promote before others, the best first; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
                 autoRebuild: { type: boolean, description: "Rebuild a master that a lossless failover has replaced, if it cannot rejoin. Needs autoFailover without maxDataLoss, and hooks.pre-rebuild. Off by default, and once autoFailover is turned off." }
                 strict: { type: boolean, description: "Block writes while no replica can send a semi-sync ACK, instead of letting the master commit alone after five seconds." }
-                selfFencing: { type: boolean, description: "With maxDataLoss: a node that is cut off together with the master makes it read-only. Off by default." }
                 sameDcOnly: { type: boolean, description: "An automatic failover stays in the master's data centre. Needs the data centre of every server." }
                 force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
               additionalProperties: false
@@ -201,7 +200,6 @@ paths:
                 prefer: *servers
                 autoRebuild: { type: boolean }
                 strict: { type: boolean }
-                selfFencing: { type: boolean }
                 sameDcOnly: { type: boolean }
                 force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
                 dryRun: { type: boolean, description: "Change nothing. Does not check whether automatic failover would work." }
@@ -982,7 +980,6 @@ components:
         autoFailover: { const: true }
         autoRebuild: { const: true }
         strict: { const: true }
-        selfFencing: { const: true }
         maxDataLoss: { type: string }
         failoverDelay: { type: string }
         stallTimeout: { type: string }
@@ -1018,7 +1015,6 @@ components:
         autoFailover: { type: boolean }
         autoRebuild: { type: boolean }
         strict: { type: boolean }
-        selfFencing: { type: boolean }
         protected: { description: "Whether the semi-sync set has every acknowledged write, so that an automatic failover may rely on it; null without lossless automatic failover.", type: [boolean, "null"] }
         semiSyncSet: { description: The replicas that may send semi-sync ACKs., type: array, items: { $ref: "#/components/schemas/HostPort" } }
         rejoining: { description: "Servers that the leader repoints to the master as soon as it can, such as a dead old master.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
@@ -1034,7 +1030,7 @@ components:
         maintenance:
           type: array
           items: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" }, until: { type: string, format: date-time }, reason: { type: string } }, required: [server, until, reason], additionalProperties: false }
-      required: [kind, servers, dataCentres, autoFailover, autoRebuild, strict, selfFencing, protected, semiSyncSet, rejoining, maxDataLoss, failoverDelay, stallTimeout, cooldown, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
+      required: [kind, servers, dataCentres, autoFailover, autoRebuild, strict, protected, semiSyncSet, rejoining, maxDataLoss, failoverDelay, stallTimeout, cooldown, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
       additionalProperties: false
     Checklist:
       type: object
@@ -1363,7 +1359,7 @@ components:
             duplicate-server-id, unrelated-data, wrong-source, replication-stopped, replica-lagging, errant-transactions,
             suspected-errant-transactions, event-scheduler-off, replication-test-failed, purged-transactions, probe-failed, identity-changed,
             replication-settings, missing-plugin, missing-privileges, unsupported-version, older-version, paused, cooldown, failover-limit, unprotected, hook-veto, asynchronous,
-            split-brain, unfenced, undeliverable, no-quorum, waiting, other-data-centre, restarted,
+            split-brain, undeliverable, no-quorum, waiting, other-data-centre, restarted,
             out-of-service, server-in-use, no-donor, version-mismatch, missing-hook]
         server: { description: "The server that it is about; null for the cluster.", type: [string, "null"] }
         message: { type: string }

@@ -126,11 +126,8 @@ class MonitorTest {
                 clusters,
                 Map.of(),
                 Set.of(),
-                Set.of(),
                 "dc1",
-                Set.of(),
                 "dc1",
-                true,
                 false);
     }
 

@@ -144,11 +144,8 @@ class OverloadTest {
                 empty,
                 report.deadMasters(),
                 report.hooks(),
-                report.unreachable(),
                 report.node(),
-                report.followers(),
                 report.dataCentre(),
-                report.hasLeader(),
                 isOverloaded);
     }
 

@@ -371,11 +371,8 @@ class ProbeSchedulerTest {
                         Map.of(),
                         Map.of(),
                         Set.of(),
-                        Set.of(),
                         "dc1",
-                        Set.of(),
                         "dc1",
-                        true,
                         false)));
         runFor(2);
         assertThat(report().changed()).isEmpty();

@@ -38,7 +38,6 @@ class ControllerSimulationTest {
         "2144, the old master returns while the promotion fails",
         "7660, the blocker of a failover keeps changing",
         "2891689047, the origin of the errant transactions in a delayed replica's relay log is rebuilt",
-        "2763, a self-fence turns semi-sync off",
         "3284, a replica below the old master is read after the new master",
         "231490, a replica has the waiting commits of a master that a restored group does not know",
         "271766, a forced failover waits for a blocked applier, and the other replica is errant",

@@ -4,7 +4,6 @@ import io.heliograph.command.FailoverLimit;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.model.Hook;
-import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -44,7 +43,9 @@ final class RandomHistory {
             setup.stallTimeout(8_000);
         }
         setup.isStrict = setup.requiredAcks > 0 && oneIn(3);
-        setup.isSelfFencing = setup.requiredAcks == 0 && oneIn(2);
+        if (setup.requiredAcks == 0) {
+            oneIn(2); // the seeds in ControllerSimulationTest depend on the number of draws
+        }
         setup.limit = oneIn(5) ? new FailoverLimit(1, 600_000) : FailoverLimit.DEFAULT;
         setup.hasDefaults = setup.isAutomatic && setup.ackTimeoutMillis == 0 && oneIn(2);
         rebuilds = new SplittableRandom(seed + REBUILDS_OFFSET);
@@ -156,15 +157,9 @@ final class RandomHistory {
         return this;
     }
 
-    /** S6. Self-fencing is exempt, because readiness names its price; the master must then become writable again by itself. */
+    /** S6. */
     private void checkNoHarm() {
         SimServer master = sim.master();
-        sim.check(
-                !sim.setup.isSelfFencing
-                        || !sim.setup.isAutomatic
-                        || !(sim.status().readiness() instanceof Readiness.Ready ready)
-                        || Liveness.warns(ready, "this master becomes read-only"),
-                "S6: readiness does not name the price of self-fencing");
         if (oneIn(3)) {
             stopSpareReplica();
         }
@@ -174,15 +169,10 @@ final class RandomHistory {
         for (int count = 2 + random.nextInt(6); count > 0; count--) {
             faults.injectOnNodes();
             sim.expectAlways(
-                    "S6: faults of the nodes do no harm",
-                    count == 1 ? 8_000 : random.nextLong(1_000),
-                    () -> sim.setup.isSelfFencing || isUnharmed.getAsBoolean());
+                    "S6: faults of the nodes do no harm", count == 1 ? 8_000 : random.nextLong(1_000), isUnharmed);
         }
         faults.endAll();
-        sim.expect(
-                "S6: a self-fence is undone",
-                STEADY_MILLIS,
-                () -> sim.setup.isSelfFencing ? liveness.isServed() : isUnharmed.getAsBoolean());
+        sim.expect("S6: the cluster is unharmed after the faults", STEADY_MILLIS, isUnharmed);
     }
 
     /** A backup stops a replica that the master does not need. */

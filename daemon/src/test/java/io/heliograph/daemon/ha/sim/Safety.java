@@ -5,7 +5,6 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
-import io.heliograph.daemon.db.Sign;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.model.Readiness;
@@ -58,8 +57,6 @@ import org.jspecify.annotations.Nullable;
  *       which no leader has seen read-only cannot be told from its return.
  *   <li>A promotion that was sent before the log named another master may still arrive, if no other node has taken the server's lock.
  *       The server then counts as a replaced master.
- *   <li>A node counts as able to fence the master after {@link #SELF_FENCE_MILLIS} in which it has reached it without a fault, has known
- *       neither a pause nor a maintenance, and has not seen its self-fence undone.
  *   <li>The log has no server ids, so a replica that has been given the id of a server that is down may be promoted.
  *   <li>Pauses and maintenance end by the wall clock of the node that decides.
  *   <li>Binary logs that were purged less than {@link #PURGE_NOTICE_MILLIS} before a repointing may go unnoticed.
@@ -72,7 +69,6 @@ final class Safety {
     static final long FENCE_MILLIS = 8_000;
     static final long NOTICE_MILLIS = 3_000;
     private static final long PURGE_NOTICE_MILLIS = 11_000;
-    private static final long SELF_FENCE_MILLIS = 13_000;
 
     /**
      * A write that an application was told has succeeded.
@@ -97,15 +93,6 @@ final class Safety {
 
     /** When the log last stopped naming each server as the one that may be writable. */
     private final long[] supersededAt = new long[SimServers.MAX_SERVERS];
-
-    /** Since when each node could have fenced each server. */
-    private final long[][] fenceableSince = new long[Network.DATA_CENTRES][SimServers.MAX_SERVERS];
-
-    /** Whether each node has fenced a master since it last had a quorum. */
-    private final boolean[] hasSelfFenced = new boolean[Network.DATA_CENTRES];
-
-    /** When each node last missed a replica of its master. */
-    private final long[] missedReplicaAt = new long[Network.DATA_CENTRES];
 
     /** The server that was made the master last; null for {@code db1} at the start. */
     private @Nullable SimServer current;
@@ -195,19 +182,11 @@ final class Safety {
             lostWrites++;
             losses.onAckAfterFailover(server, transaction);
             Reparent.Kind kind = replaced.get(server);
-            boolean isFenced = isProtected
-                    || (sim.setup.hasFencingHook() && sim.setup.requiredAcks == 0)
-                    || canBeFencedByNode(server);
+            boolean isFenced = isProtected || (sim.setup.hasFencingHook() && sim.setup.requiredAcks == 0);
             sim.check(
                     (kind == null || kind.isFailover()) && !(kind == Reparent.Kind.AUTOMATIC_FAILOVER && isFenced),
                     "S1: " + server + " acknowledges a write after " + current() + " has replaced it");
         }
-    }
-
-    private boolean canBeFencedByNode(SimServer server) {
-        return sim.setup.isSelfFencing
-                && Arrays.stream(fenceableSince)
-                        .anyMatch(since -> sim.now() - since[server.index()] > SELF_FENCE_MILLIS);
     }
 
     /** S4: the table of what the leader owns. */
@@ -261,36 +240,6 @@ final class Safety {
                 change + (isPaused ? " during a pause" : ", which is in maintenance"));
     }
 
-    private void trackSelfFencing(SimNode node) {
-        RegisteredCluster known = node.state().clusters().get(Simulation.ALIAS).orElseThrow();
-        SimServer master = sim.servers.get(known.master().address());
-        hasSelfFenced[node.index()] &= !sim.log.isInQuorum(node);
-
-        boolean isArmed = known.policy().isAutomatic()
-                && node.state().pausedUntil(known) <= node.wallMillis()
-                && known.restrictions().pauses().stream().allMatch(pause -> pause.until() <= node.wallMillis())
-                && !(hasSelfFenced[node.index()] && master.isWritable() && !(master.sign() instanceof Sign.Lease));
-        for (SimServer server : sim.servers.all()) {
-            if (server != master
-                    || !isArmed
-                    || sim.now() - node.process().startedAt <= Applications.WRITE_MILLIS
-                    || !node.reaches(server)
-                    || server.isOutOfConnections()
-                    || server.isDiskFull()) {
-                long[] since = fenceableSince[node.index()];
-                since[server.index()] = Math.max(since[server.index()], sim.now());
-            }
-            if (server != master
-                    && !(node.reaches(server)
-                            && server.source() != null
-                            && server.isConnectedTo(server.source())
-                            && !server.isOutOfConnections()
-                            && !server.isReceiverStalled())) {
-                missedReplicaAt[node.index()] = sim.now();
-            }
-        }
-    }
-
     // ---- statements
 
     /** The node is about to send a statement of this call. */
@@ -300,9 +249,6 @@ final class Safety {
         sim.check(
                 !(call.operation() instanceof Operation.Promote) || mayBeWritable(known, call.server()),
                 "S1: " + node + " promotes " + call.server() + ", although its own log does not allow that");
-        if (call.guard().term() == 0 && !known.isDemoting()) {
-            hasSelfFenced[node.index()] = true;
-        }
     }
 
     private static boolean mayBeWritable(RegisteredCluster cluster, HostPort server) {
@@ -314,14 +260,6 @@ final class Safety {
     /** A fault delays or fails a statement. */
     void onInterference(SimServer server, long delayMillis) {
         observableSince[server.index()] = Math.max(observableSince[server.index()], sim.now() + delayMillis);
-    }
-
-    /** As {@link #onInterference}, for the statements of every node. */
-    void onStatementFault(SimServer server, long delayMillis) {
-        onInterference(server, delayMillis);
-        for (long[] since : fenceableSince) {
-            since[server.index()] = Math.max(since[server.index()], sim.now() + delayMillis);
-        }
     }
 
     /**
@@ -570,10 +508,7 @@ final class Safety {
             sim.check(
                     execute.guard().term() > 0
                             || !node.process().holds(execute.guard()) // no statement is sent
-                            || known.isDemoting()
-                            || (sim.setup.isSelfFencing
-                                    && (sim.now() - missedReplicaAt[node.index()] < NOTICE_MILLIS
-                                            || execute.operation() instanceof Operation.Fence)),
+                            || known.isDemoting(),
                     node + " demotes the master of a healthy cluster");
         } else if (effect instanceof Effect.Show show
                 && show.status() != null
@@ -590,7 +525,6 @@ final class Safety {
     }
 
     void tick() {
-        sim.nodes.forEach(this::trackSelfFencing);
         stoppedByOperator
                 .entrySet()
                 .removeIf(each -> each.getKey().isReceiverStarted()

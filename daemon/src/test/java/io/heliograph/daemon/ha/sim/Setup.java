@@ -32,7 +32,6 @@ final class Setup {
     FailoverPolicy.Timing timing = FailoverPolicy.Timing.DEFAULT;
     boolean isAutomatic = true;
     boolean isStrict;
-    boolean isSelfFencing;
 
     /** Whether the nodes have the hooks of a rebuild, and MySQL has the clone plugin. */
     boolean canRebuild;
@@ -54,8 +53,6 @@ final class Setup {
 
     /** Whether each node knows its data centre. */
     boolean hasDeclaredNodes = true;
-    /** The index of a node without a MySQL login; -1 for none. */
-    int nodeWithoutLogin = -1;
 
     boolean truncatesOnRestart;
     Duration replicaInterval = Duration.ofSeconds(1);
@@ -107,11 +104,6 @@ final class Setup {
 
     Setup strict() {
         isStrict = true;
-        return this;
-    }
-
-    Setup selfFencing() {
-        isSelfFencing = true;
         return this;
     }
 
@@ -227,7 +219,7 @@ final class Setup {
         return "versions " + versions + ", data centres " + dataCentres + ", ACKs " + requiredAcks + ", maximum loss "
                 + maxDataLossMillis + " ms, " + (isAutomatic ? "automatic" : "manual") + ", no-promote " + noPromote
                 + ", delayed " + delayed + ", below " + intermediateMasters + ", same DC only " + isSameDcOnly
-                + ", strict " + isStrict + ", self-fencing " + isSelfFencing + ", rebuild " + canRebuild
+                + ", strict " + isStrict + ", rebuild " + canRebuild
                 + ", auto-rebuild " + isAutoRebuild + ", limit " + limit.count()
                 + ", shows heartbeats " + showsHeartbeats + ", defaults " + hasDefaults + ", events " + hasEvents
                 + ", truncates "

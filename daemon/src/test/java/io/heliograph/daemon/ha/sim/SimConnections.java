@@ -298,7 +298,7 @@ final class SimConnections {
             sim.safety.onStatement(node, call);
             if (!fault.equals(Simulation.Interference.NONE)) {
                 long millis = fault.losesResponse() ? STATEMENT_TIMEOUT_MILLIS : fault.delayMillis();
-                sim.safety.onStatementFault(server, millis);
+                sim.safety.onInterference(server, millis);
                 sim.interferenceEndsAt = Math.max(sim.interferenceEndsAt, sim.now() + millis);
             }
             boolean isDemote = call.operation() instanceof Operation.Demote;

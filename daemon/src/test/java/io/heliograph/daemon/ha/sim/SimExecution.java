@@ -51,8 +51,6 @@ public final class SimExecution<T> {
             verifyFence();
         } else if (operation instanceof Operation.DisconnectClients) {
             add("kill clients", server::killClients);
-        } else if (operation instanceof Operation.SetSign set) {
-            add("set the sign " + set.sign(), () -> server.setSign(set.sign()));
         } else if (operation instanceof Operation.StopReceiver stop) {
             add("stop replica io_thread", server::stopReceiver);
             if (!stop.keepsAcks()) {

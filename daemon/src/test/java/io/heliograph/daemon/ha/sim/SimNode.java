@@ -170,7 +170,7 @@ final class SimNode {
         private final Controller controller = new Controller(
                 machine::state,
                 new Controller.Settings(
-                        sim.setup.nodeWithoutLogin == index ? Set.of() : Set.of(sim.setup.kind()),
+                        Set.of(sim.setup.kind()),
                         sim.setup.replicaInterval,
                         sim.setup.blankAfter,
                         sim.setup.hooksOn(index),
@@ -185,8 +185,6 @@ final class SimNode {
 
         /** Each process has its own origin of the monotonic clock. */
         private final long originNanos = sim.random.nextLong() / 2;
-
-        final long startedAt = sim.now();
 
         private boolean isAlive;
         private boolean isFrozen;

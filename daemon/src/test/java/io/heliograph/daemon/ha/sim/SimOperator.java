@@ -119,10 +119,7 @@ final class SimOperator {
                 : FailoverPolicy.lossless(
                         new SemiSync(addresses(setup::sendsAcks), setup.requiredAcks, SimServers.DAY_MILLIS),
                         noPromote);
-        return policy.withTiming(setup.timing)
-                .withStrict(setup.isStrict)
-                .withSelfFencing(setup.isSelfFencing)
-                .withAutoRebuild(setup.isAutoRebuild);
+        return policy.withTiming(setup.timing).withStrict(setup.isStrict).withAutoRebuild(setup.isAutoRebuild);
     }
 
     boolean configure(UnaryOperator<ClusterSettings> change) {

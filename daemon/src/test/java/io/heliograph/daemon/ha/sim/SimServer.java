@@ -4,7 +4,6 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
-import io.heliograph.daemon.db.Sign;
 import io.heliograph.net.HostPort;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -169,7 +168,6 @@ public final class SimServer {
     private long cloneGeneration;
     private long lastCommitTime;
     private int loggedAtStart;
-    private Sign sign = Sign.NONE;
 
     // as a master
     private final List<Commit> waiting = new ArrayList<>();
@@ -758,14 +756,6 @@ public final class SimServer {
         return session == lockOwner;
     }
 
-    void setSign(Sign next) {
-        sign = next;
-    }
-
-    Sign sign() {
-        return sign;
-    }
-
     /** {@code set global read_only = 0}. */
     public void setWritable() {
         isReadOnlyPending = false;
@@ -1031,7 +1021,6 @@ public final class SimServer {
         run = Math.max(run + 1, FIRST_RUN + servers.now() / 1000);
         starts++;
         loggedAtStart = binlog.size();
-        sign = Sign.NONE;
         isOutOfConnections = false;
         isApplierBlocked = false;
         hasLongStatement = false;
@@ -1144,12 +1133,6 @@ public final class SimServer {
     /** A slow network: the receiver stays connected, but gets each transaction this much later. */
     long receiveLagMillis() {
         return receiveLagMillis;
-    }
-
-    /** Whether the receiver has got nothing for two seconds, although its source has more. */
-    boolean isReceiverStalled() {
-        SimServer from = source();
-        return from != null && sourcePosition < from.binlog.size() && servers.now() - lastReceivedAt > 2_000;
     }
 
     public void setReceiveLag(long millis) {
@@ -1372,8 +1355,6 @@ public final class SimServer {
                     ServerStatus.RECEIVER_STATE,
                     isDiskFull() ? "Queueing source event to the relay log" : "Waiting for source to send event");
         }
-        all.put(ServerStatus.SIGN, sign.comment());
-        all.put(ServerStatus.CLOCK, Long.toString(FIRST_RUN * 1000 + servers.now()));
         return all;
     }
 

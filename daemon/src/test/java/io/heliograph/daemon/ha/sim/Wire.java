@@ -32,7 +32,7 @@ final class Wire {
                 each.aliveMillis(),
                 each.silentMillis(),
                 each.downBefore(),
-                each.selfFencing(),
+                each.localNodes(),
                 each.excluded()));
         return new Report(
                 report.kinds(),
@@ -42,11 +42,8 @@ final class Wire {
                 clusters,
                 evidence,
                 report.hooks(),
-                report.unreachable(),
                 report.node(),
-                report.followers(),
                 report.dataCentre(),
-                report.hasLeader(),
                 report.isOverloaded());
     }
 

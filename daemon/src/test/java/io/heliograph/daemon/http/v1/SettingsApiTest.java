@@ -318,11 +318,4 @@ class SettingsApiTest {
         assertThat(reply.status()).isEqualTo(status);
         assertThat(reply.detail()).contains(problem);
     }
-
-    @Test
-    void when_self_fencing_is_turned_on_without_a_maximum_data_loss_then_it_is_refused() {
-        enableAutoFailover();
-
-        assertThat(call("PATCH", ORDERS, "'selfFencing':true").status()).isEqualTo(400);
-    }
 }

@@ -45,7 +45,7 @@ final class SetupScript {
             "plugin_load_add = semisync_(master|slave|source|replica)\\.so",
             "plugin_load_add = mysql_clone\\.so",
             "(loose_)?rpl_semi_sync_(master|source)_(timeout = [1-9][0-9]{7,18}|wait_point = AFTER_SYNC)",
-            "init_rpl_role = SLAVE");
+            "innodb_flush_log_at_trx_commit = 1");
 
     private static final String REPLICATION_PRIVILEGES = "replication slave|backup_admin";
 

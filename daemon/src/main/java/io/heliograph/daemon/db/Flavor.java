@@ -83,6 +83,12 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     /** Whether a replica can be made to apply transactions that have its own {@code server_id}, without a restart. */
     public abstract boolean canReplicateOwnTransactions();
 
+    /**
+     * Whether crash recovery truncates the binary log of a server that starts with the replica side of semi-sync on.
+     * MDEV-21117 added that to MariaDB 10.6. MDEV-33465 ended it in 10.6.19, 10.11.9, 11.1.6, 11.2.5, 11.4.3 and 11.5.2.
+     */
+    abstract boolean truncatesIfStartedWithAcks();
+
     /** Whether privileged clients can write despite the {@link #readOnlyVariable}. */
     public abstract boolean canBypassReadOnly();
 
@@ -131,7 +137,7 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
                 && (!needsSamePatch || patch() == donor.patch());
     }
 
-    private int patch() {
+    int patch() {
         Matcher found = PATCH.matcher(fullVersion);
         return found.lookingAt() ? Integer.parseInt(found.group(1)) : 0;
     }
@@ -166,9 +172,6 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     public String sourceOption(String name) {
         return sourceKeyword() + "_" + name;
     }
-
-    /** The lines of an option file that make a restart safe for semi-sync, beyond its variables. */
-    abstract List<OptionFile.Option> semiSyncRecoveryOptions();
 
     // ---- replication status
 

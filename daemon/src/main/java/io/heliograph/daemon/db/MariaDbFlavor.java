@@ -11,6 +11,10 @@ final class MariaDbFlavor extends Flavor {
     /** The first version with {@code MASTER_DEMOTE_TO_SLAVE}, which a demoted master needs to rejoin. */
     private static final String OLDEST = "10.10";
 
+    /** By release series, the first patch release with MDEV-33465. The series between these ended without it. */
+    private static final Map<String, Integer> FIRST_WITH_INIT_RPL_ROLE =
+            Map.of("10.6", 19, "10.11", 9, "11.1", 6, "11.2", 5, "11.4", 3, "11.5", 2);
+
     private static final List<String> ADMIN = List.of(
             "SLAVE MONITOR",
             "REPLICATION SLAVE ADMIN",
@@ -121,9 +125,10 @@ final class MariaDbFlavor extends Flavor {
     }
 
     @Override
-    List<OptionFile.Option> semiSyncRecoveryOptions() {
-        // every version accepts it; it has an effect since 10.11.9 and 11.4.3
-        return List.of(new OptionFile.Option("init_rpl_role", "SLAVE"));
+    boolean truncatesIfStartedWithAcks() {
+        return !isOlder(fullVersion, "10.6")
+                && isOlder(fullVersion, "11.6")
+                && patch() < FIRST_WITH_INIT_RPL_ROLE.getOrDefault(version(), Integer.MAX_VALUE);
     }
 
     @Override

@@ -128,8 +128,8 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
-    List<OptionFile.Option> semiSyncRecoveryOptions() {
-        return List.of();
+    boolean truncatesIfStartedWithAcks() {
+        return false;
     }
 
     @Override

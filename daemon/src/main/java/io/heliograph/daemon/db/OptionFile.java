@@ -42,6 +42,7 @@ public record OptionFile(List<Option> options, List<String> restartFor) {
             options.add(new Option("log_bin", null));
         }
         options.add(new Option(logUpdatesVariable(status.settings()), "1"));
+        Prerequisite.FLUSH_VARIABLES.forEach(variable -> options.add(new Option(variable, "1")));
         if (runsEvents) {
             options.add(new Option("event_scheduler", "ON"));
         }
@@ -56,20 +57,11 @@ public record OptionFile(List<Option> options, List<String> restartFor) {
         }
         // "loose" lets MySQL start without the plugin
         String prefix = (status.flavor().needsSemiSyncPlugins() ? "loose_" : "") + "rpl_semi_sync_" + sides.get(0);
-        options.add(new Option("sync_binlog", "1"));
         options.add(new Option(
                 prefix + "_timeout",
                 String.valueOf(Math.max(master.semiSyncTimeoutMillis(), ServerStatus.DAY_MILLIS))));
         options.add(new Option(prefix + "_wait_point", RoleSettings.WAIT_POINT));
         return new OptionFile(options, restartFor);
-    }
-
-    /** Lets crash recovery truncate the transactions that were waiting for an ACK. Only with semi-sync: otherwise, it truncates acknowledged ones. */
-    public OptionFile withSemiSyncRecovery(Flavor flavor) {
-        return new OptionFile(
-                Stream.concat(options.stream(), flavor.semiSyncRecoveryOptions().stream())
-                        .toList(),
-                restartFor);
     }
 
     /** For a server that has not loaded the clone plugin. */

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  *     whose subject is the server
  * @param promotionBlockers why it cannot be promoted
  * @param failoverWarnings settings that would make an automatic failover slow, or let it lose transactions
+ * @param findings the prerequisites that its own settings violate, each with a clause like those of the lists above
  * @param blockedWrites clients whose writes hang; null for none
  * @param settings the MySQL or MariaDB variables that reparenting depends on, plus {@code version} and this node's {@code account}
  */
@@ -52,6 +53,7 @@ public record ServerStatus(
         @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> replicationBlockers,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> promotionBlockers,
         @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> failoverWarnings,
+        @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<Prerequisite, String> findings,
         @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable BlockedWrites blockedWrites,
         @JsonIgnore Map<String, String> settings) {
 
@@ -190,6 +192,7 @@ public record ServerStatus(
         replicationBlockers = Objects.requireNonNullElse(replicationBlockers, List.of());
         promotionBlockers = Objects.requireNonNullElse(promotionBlockers, List.of());
         failoverWarnings = Objects.requireNonNullElse(failoverWarnings, List.of());
+        findings = Objects.requireNonNullElse(findings, Map.of());
         settings = Objects.requireNonNullElse(settings, Map.of());
     }
 
@@ -198,7 +201,7 @@ public record ServerStatus(
             String id, String runId, int starts, int timeline, GtidSet position, GtidSet history) {
         return new ServerStatus(
                 id, runId, starts, timeline, position, history, "", -1, false, List.of(), List.of(), List.of(),
-                List.of(), null, Map.of());
+                List.of(), Map.of(), null, Map.of());
     }
 
     public static ServerStatus of(String id, String runId, GtidSet position) {
@@ -211,11 +214,11 @@ public record ServerStatus(
     }
 
     public ServerStatus with(boolean writable, List<Source> from) {
-        return copy(writable, from, failoverWarnings, blockedWrites);
+        return copy(writable, from, failoverWarnings, findings, blockedWrites);
     }
 
     public ServerStatus with(@Nullable BlockedWrites clients) {
-        return copy(isWritable, sources, failoverWarnings, clients);
+        return copy(isWritable, sources, failoverWarnings, findings, clients);
     }
 
     /** Replaces the replication lag behind each source. */
@@ -237,7 +240,11 @@ public record ServerStatus(
     }
 
     private ServerStatus copy(
-            boolean writable, List<Source> from, List<String> warnings, @Nullable BlockedWrites clients) {
+            boolean writable,
+            List<Source> from,
+            List<String> warnings,
+            Map<Prerequisite, String> found,
+            @Nullable BlockedWrites clients) {
         return new ServerStatus(
                 id,
                 runId,
@@ -252,6 +259,7 @@ public record ServerStatus(
                 replicationBlockers,
                 promotionBlockers,
                 warnings,
+                found,
                 clients,
                 settings);
     }
@@ -457,12 +465,33 @@ public record ServerStatus(
     }
 
     /**
-     * Whether this MariaDB process was started with {@code init_rpl_role = SLAVE}, so that crash recovery truncates the transactions which the
-     * storage engine has not committed durably. That option has no variable; the status {@code Rpl_status} reflects it until the next restart.
-     * See the MariaDB manual, "Semisynchronous Replication"; MDEV-33465 tied the truncation to that option.
+     * Whether each commit is flushed to the binary log and the redo log before it returns. False if that is unknown, as
+     * in a status that another node has probed.
+     */
+    public boolean flushesCommits() {
+        return Prerequisite.FLUSH_VARIABLES.stream().allMatch(variable -> "1".equals(settings.get(variable)));
+    }
+
+    /**
+     * Whether the crash recovery of this MariaDB process truncates the transactions that the storage engine has not
+     * committed durably, even acknowledged ones. False in a status that another node has probed.
+     *
+     * <p>The option {@code init_rpl_role = SLAVE} causes that (MDEV-33465). It has no variable, but the status {@code
+     * Rpl_status} reflects it. For older releases, see {@link Flavor#truncatesIfStartedWithAcks}. Their variable counts
+     * only on a server without a source, because the leader sets it on running replicas.
      */
     public boolean truncatesAfterCrash() {
-        return List.of("IDLE_SLAVE", "ACTIVE_SLAVE").contains(settings.getOrDefault("rpl_status", ""));
+        return !truncatingOption().isEmpty();
+    }
+
+    /** The cause of {@link #truncatesAfterCrash}; empty for none. */
+    String truncatingOption() {
+        if (List.of("IDLE_SLAVE", "ACTIVE_SLAVE").contains(settings.getOrDefault("rpl_status", ""))) {
+            return "init_rpl_role = SLAVE";
+        }
+        return sources.isEmpty() && isSemiSyncReplica() && flavor().truncatesIfStartedWithAcks()
+                ? "rpl_semi_sync_slave_enabled = ON in " + flavor().release()
+                : "";
     }
 
     /** Whether it is configured to wait for semi-sync ACKs before a commit returns. */
@@ -686,8 +715,8 @@ public record ServerStatus(
         return flavor().version();
     }
 
-    /** Computes {@link #failoverWarnings} for the server's current role. */
+    /** Computes {@link #failoverWarnings} for the server's current role, and the {@link #findings}. */
     public ServerStatus withFailoverWarnings() {
-        return copy(isWritable, sources, ServerAdvice.failoverWarnings(this), blockedWrites);
+        return copy(isWritable, sources, ServerAdvice.failoverWarnings(this), Prerequisite.check(this), blockedWrites);
     }
 }

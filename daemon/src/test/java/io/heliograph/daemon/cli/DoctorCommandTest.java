@@ -286,14 +286,16 @@ class DoctorCommandTest {
     }
 
     @Test
-    void when_commits_may_not_wait_for_acks_then_no_option_lets_a_crash_truncate_them() {
+    void when_an_option_file_is_printed_then_no_option_lets_a_crash_truncate_commits() {
         add();
         assertThat(run("doctor orders --cnf").out()).contains("sync_binlog").doesNotContain("init_rpl_role");
 
         node.setPolicy(FailoverPolicy.lossless(
                 new SemiSync(all().stream().map(FakeDatabase::address).toList(), 1, ServerStatus.DAY_MILLIS),
                 List.of()));
-        assertThat(run("doctor orders --cnf").out()).contains("init_rpl_role = SLAVE");
+        assertThat(run("doctor orders --cnf").out())
+                .contains("innodb_flush_log_at_trx_commit = 1")
+                .doesNotContain("init_rpl_role");
 
         master.semiSync(false);
         assertThat(run("doctor orders --cnf").out()).contains("sync_binlog").doesNotContain("init_rpl_role");

@@ -28,12 +28,22 @@ final class FakeServer {
     private final String uuid;
     private final Function<String, FakeServer> servers;
     private final Map<String, String> variables = new HashMap<>(Map.of(
-            "log_bin", "ON",
-            "log_replica_updates", "ON",
-            "gtid_mode", "ON",
-            "replica_net_timeout", "4",
-            "rpl_semi_sync_source_timeout", "86400000",
-            "rpl_semi_sync_source_wait_point", "AFTER_SYNC"));
+            "log_bin",
+            "ON",
+            "sync_binlog",
+            "1",
+            "innodb_flush_log_at_trx_commit",
+            "1",
+            "log_replica_updates",
+            "ON",
+            "gtid_mode",
+            "ON",
+            "replica_net_timeout",
+            "4",
+            "rpl_semi_sync_source_timeout",
+            "86400000",
+            "rpl_semi_sync_source_wait_point",
+            "AFTER_SYNC"));
 
     /** The number of transactions from each server, by its UUID. */
     private final Map<String, Integer> executed = new TreeMap<>();

@@ -44,7 +44,7 @@ class MigrationIT {
                 "mysql", login("heliograph_monitor", "monitor"),
                 "admin", login("heliograph_admin", "admin"),
                 "replication", login("heliograph_repl", "replication"));
-        try (MariaDbReplicas servers = MariaDbReplicas.start(3, "--init-rpl-role=SLAVE");
+        try (MariaDbReplicas servers = MariaDbReplicas.start(3);
                 FakeOrchestrator running = new FakeOrchestrator(servers);
                 HeliographGroup nodes =
                         HeliographGroup.builder().topology(logins).start()) {
@@ -70,7 +70,7 @@ class MigrationIT {
             assertThat(master()).as("the preferred server").isEqualTo(address(2));
 
             assertThat(follow(steps.next())).contains("failover readiness: ready", "cooldown: 10m");
-            assertThat(follow("heliograph doctor orders --cnf")).contains("init_rpl_role");
+            assertThat(follow("heliograph doctor orders --cnf")).doesNotContain("init_rpl_role");
             assertThat(shell("heliograph doctor orders").stdout())
                     .contains("GTIDs")
                     .doesNotContain("init_rpl_role");
@@ -100,10 +100,7 @@ class MigrationIT {
         await("the warning").atMost(SOON).until(this::warnsOfSemiSync);
         follow(commands);
         await("the end of the warning").atMost(SOON).until(() -> !warnsOfSemiSync());
-        assertThat(shell("heliograph doctor orders").stdout().lines())
-                .filteredOn(line -> line.contains("was started with init_rpl_role"))
-                .as("the master and its replica")
-                .hasSize(2);
+
         databases.server(master == 1 ? 3 : 1).stop();
 
         assertTimeoutPreemptively(SOON, () -> databases.run(master, "create table after_rollback (i int)"));

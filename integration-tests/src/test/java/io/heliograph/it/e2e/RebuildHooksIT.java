@@ -163,12 +163,7 @@ class RebuildHooksIT {
 
     @Test
     void when_the_donor_is_under_load_then_the_copy_replicates_survives_a_crash_and_can_be_promoted() throws Exception {
-        start(
-                3,
-                "--init-rpl-role=SLAVE",
-                "--rpl-semi-sync-slave-enabled",
-                "--event-scheduler=ON",
-                "--gtid-strict-mode");
+        start(3, "--rpl-semi-sync-slave-enabled", "--event-scheduler=ON", "--gtid-strict-mode");
         servers.run(
                 1,
                 "set server_id = 3",

@@ -163,7 +163,7 @@ class RebuildIT {
         servers.bypassesRelays = true; // the backup hook refuses a forwarded port
         servers.start(
                 count,
-                servers.either("--read-only --init-rpl-role=MASTER", "--plugin-load-add=mysql_clone.so")
+                servers.either("--read-only", "--plugin-load-add=mysql_clone.so")
                         .split(" "));
         for (int server = 1; server <= count; server++) {
             prepare(server);

@@ -91,7 +91,7 @@ final class RelayedServers implements AutoCloseable {
 
     private RealServer launch(int number) {
         String id = "--server-id=" + number;
-        String[] ofMariaDb = withOptions(id, "--log-bin", "--log-slave-updates", "--init-rpl-role=SLAVE");
+        String[] ofMariaDb = withOptions(id, "--log-bin", "--log-slave-updates");
         if (!commandPrefix.isEmpty()) {
             return MariaDbServer.startAt(commandPrefix, "127.0.0.1", FreePorts.next(), ofMariaDb);
         }

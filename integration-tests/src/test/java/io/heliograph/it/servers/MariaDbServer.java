@@ -85,7 +85,7 @@ public final class MariaDbServer extends RealServer {
                 "--performance-schema=off",
                 "--innodb-buffer-pool-size=16M",
                 SMALL_LOG,
-                "--innodb-flush-log-at-trx-commit=2",
+                "--sync-binlog=1",
                 "--innodb-use-native-aio=0"));
         command.addAll(account());
         command.addAll(options);

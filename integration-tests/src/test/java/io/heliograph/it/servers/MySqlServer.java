@@ -108,8 +108,6 @@ public final class MySqlServer extends RealServer {
                 "--bind-address=" + address,
                 "--port=" + port,
                 "--mysqlx=OFF",
-                "--innodb-flush-log-at-trx-commit=2",
-                "--sync-binlog=0",
                 "--gtid-mode=ON",
                 "--enforce-gtid-consistency=ON"));
         common.addAll(List.of(options));

@@ -193,12 +193,7 @@ abstract sealed class Database {
                         "--rpl-semi-sync-master-timeout=" + (settings.isReparenting() ? 86_400_000 : 60_000),
                         "--slave-net-timeout=4"));
             } else if (settings.isReparenting()) {
-                options.addAll(
-                        List.of("--slave-net-timeout=4", "--innodb-flush-log-at-trx-commit=1", "--sync-binlog=1"));
-            }
-            if (settings.isRebuilding()) {
-                options.addAll(
-                        List.of("--init-rpl-role=SLAVE", "--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1"));
+                options.add("--slave-net-timeout=4");
             }
             Database database = new MariaDb(
                     settings,
@@ -291,10 +286,7 @@ abstract sealed class Database {
                 throws SQLException {
             options.addAll(List.of(
                     // the namespaces have no name server
-                    "--skip-name-resolve",
-                    "--replica-net-timeout=4",
-                    "--innodb-flush-log-at-trx-commit=1",
-                    "--sync-binlog=1"));
+                    "--skip-name-resolve", "--replica-net-timeout=4"));
             if (settings.isSemiSync()) {
                 options.add(release.semiSyncPlugins());
                 options.add("--" + release.semiSync(true) + "timeout=86400000");

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.db.client;
 
+import io.heliograph.daemon.db.Filters;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerAdvice;
@@ -36,7 +37,14 @@ final class StatusQueries {
                   where variable_name = 'SLAVES_CONNECTED') as replicas,
                  (select variable_value from information_schema.global_status
                   where variable_name = 'BINLOG_SNAPSHOT_FILE' and variable_value like '%.%') as log,
+                 @@global.replicate_ignore_db as Replicate_Ignore_DB, @@global.replicate_ignore_table as Replicate_Ignore_Table,
+                 @@global.replicate_wild_ignore_table as Replicate_Wild_Ignore_Table, @@global.replicate_do_db as Replicate_Do_DB,
+                 @@global.replicate_do_table as Replicate_Do_Table, @@global.replicate_wild_do_table as Replicate_Wild_Do_Table,
+                 nullif(@@global.replicate_events_marked_for_skip, 'REPLICATE') as Replicate_Events_Marked_For_Skip,
                  concat('log_bin=', @@global.log_bin, ' log_slave_updates=', @@global.log_slave_updates,
+                        ' sync_binlog=', @@global.sync_binlog, ' binlog_format=', @@global.binlog_format,
+                        ' innodb_flush_log_at_trx_commit=', @@global.innodb_flush_log_at_trx_commit,
+                        ' slave_skip_errors=', left(@@global.slave_skip_errors, 50), ' slave_exec_mode=', @@global.slave_exec_mode,
                         ' hostname=', @@global.hostname, ' port=', @@global.port, ' slave_net_timeout=', @@global.slave_net_timeout,
                         ' rpl_semi_sync_slave_enabled=', @@global.rpl_semi_sync_slave_enabled,
                         ' rpl_semi_sync_master_enabled=', @@global.rpl_semi_sync_master_enabled,
@@ -46,13 +54,14 @@ final class StatusQueries {
                   (select group_concat(lower(variable_name), '=', variable_value separator ' ') from information_schema.global_status
                     where variable_name in ('RPL_SEMI_SYNC_MASTER_CLIENTS', 'RPL_SEMI_SYNC_MASTER_STATUS',
                       'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS', 'RPL_SEMI_SYNC_SLAVE_STATUS', 'BINLOG_BYTES_WRITTEN',
-                      'THREADS_CONNECTED', 'RPL_STATUS'))) as settings */
+                      'THREADS_CONNECTED', 'RPL_STATUS', 'COM_CHANGE_MASTER', 'COM_STOP_SLAVE'))) as settings */
             /*!80000 , @@global.server_uuid as uuid, @@global.gtid_executed as position,
                  (select unix_timestamp() - variable_value from performance_schema.global_status
                   where variable_name = 'Uptime') as run,
                  (select group_concat(variable_name, '=', variable_value separator ' ') from performance_schema.global_variables
                   where variable_name in ('group_replication_group_name', 'gtid_mode', 'log_bin', 'log_replica_updates',
-                      'replica_net_timeout', 'super_read_only', 'hostname', 'port')
+                      'replica_net_timeout', 'super_read_only', 'hostname', 'port', 'sync_binlog', 'innodb_flush_log_at_trx_commit',
+                      'binlog_format', 'replica_skip_errors', 'replica_exec_mode', 'skip_replica_start')
                     or variable_name like 'rpl_semi_sync_%' and variable_name not like '%trace_level') as settings,
                 (select group_concat(lower(variable_name), '=', variable_value separator ' ') from performance_schema.global_status
                   where variable_name like 'Rpl_semi_sync_%' and substring_index(variable_name, '_', -1) in ('clients', 'status', 'sessions')
@@ -72,7 +81,7 @@ final class StatusQueries {
     /** Maximum total length of the GTID sets in one response. */
     private static final int MAX_GTIDS = 1 << 14;
     /** Other values are truncated to this length. */
-    private static final int MAX_TEXT = 300;
+    private static final int MAX_TEXT = Filters.MAX_LENGTH;
 
     private static final int MAX_SETTINGS = 3_000;
 
@@ -297,6 +306,8 @@ final class StatusQueries {
                     }
                 }));
         rows.stream().limit(1).forEach(row -> settings.putAll(SourceTls.settings(flavor, row)));
+        settings.putAll(Filters.settings(role));
+        rows.forEach(row -> settings.putAll(Filters.settings(row)));
         String log = role.getOrDefault("log", "0");
 
         return new ServerStatus(
@@ -316,6 +327,7 @@ final class StatusQueries {
                                 : ServerAdvice.replicationBlockers(flavor, settings, rows),
                         ServerAdvice.promotionBlockers(settings, rows),
                         List.of(),
+                        Map.of(),
                         null,
                         settings)
                 .withFailoverWarnings();
@@ -410,6 +422,7 @@ final class StatusQueries {
                 List.of(),
                 List.of(),
                 List.of(),
+                Map.of(),
                 null,
                 Map.of());
     }

@@ -87,8 +87,7 @@ public final class Advice {
                     + " source has them, run " + Commands.rebuild(alias, server);
             case ACKS_AT_STARTUP -> "remove the replica side of semi-sync from its option file; until its next restart, you must declare it"
                     + " stopped if it dies";
-            case SEMI_SYNC_LEFT_ON -> "shorten its semi-sync timeout or turn semi-sync off, and on MariaDB remove init_rpl_role from"
-                    + " the option files";
+            case SEMI_SYNC_LEFT_ON -> "shorten its semi-sync timeout or turn semi-sync off";
             case IDENTITY_CHANGED -> accept;
             case MISSING_TRANSACTIONS -> accept + " for the current master, or " + Commands.publish(alias, server)
                     + " for a new one";

@@ -672,7 +672,7 @@ public final class Doctor {
         private void checkSettings(PreflightServers connections) {
             boolean allowsNoDataLoss = cluster.policy().maxDataLossMillis() == 0;
             ServerStatus source = connections.get(master).last();
-            boolean hasSemiSync = cluster.policy().isLossless() && source.fencingAcks() > 0;
+
             boolean commitsWithoutAcks = !cluster.policy().isLossless() && source.fencingAcks() == 0;
             boolean runsEvents =
                     queryMaster(connections, admin -> admin::runsEvents).orElse(false);
@@ -698,9 +698,7 @@ public final class Doctor {
                     add(server, Need.SWITCHOVER, State.UNKNOWN, "its settings were not checked");
                     continue;
                 }
-                OptionFile file = OptionFile.of(status, source, allowsNoDataLoss, isPromotable, runsEvents);
-                optionFiles.put(
-                        server, hasSemiSync && isPromotable ? file.withSemiSyncRecovery(status.flavor()) : file);
+                optionFiles.put(server, OptionFile.of(status, source, allowsNoDataLoss, isPromotable, runsEvents));
                 checkSettings(server, status, isPromotable);
                 if (isPromotable && commitsWithoutAcks && status.truncatesAfterCrash()) {
                     add(

@@ -100,10 +100,12 @@ public final class FakeDatabase implements AutoCloseable {
     public FakeDatabase(int id, boolean isMariaDb) throws IOException {
         this.id = id;
         this.isMariaDb = isMariaDb;
-        this.version = isMariaDb ? "10.11.6-MariaDB" : "9.7.4";
+        this.version = isMariaDb ? "10.11.9-MariaDB" : "9.7.4";
         socket = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
         ALL.put(socket.getLocalPort(), this);
         variables.put("log_bin", "ON");
+        variables.put("sync_binlog", "1");
+        variables.put("innodb_flush_log_at_trx_commit", "1");
         variables.put("log_slave_updates", "ON");
         variables.put("slave_net_timeout", "4");
         if (!isMariaDb) {

@@ -69,6 +69,7 @@ class ReceiverStallTest {
                 List.of(),
                 List.of(),
                 List.of(),
+                Map.of(),
                 null,
                 Map.of());
     }

@@ -23,7 +23,7 @@ public final class TestServers {
             int replicas) {
         return new ServerStatus(
                 id, runId, starts, timeline, position, history, received, replicas, false, List.of(), List.of(),
-                List.of(), List.of(), null, Map.of());
+                List.of(), List.of(), Map.of(), null, Map.of());
     }
 
     public static ServerStatus server(String id, String runId, String position, int replicas) {

@@ -161,6 +161,7 @@ class CandidatesTest {
                 List.of(),
                 List.of(),
                 List.of("waits 60 s"),
+                Map.of(),
                 null,
                 Map.of());
         view.computeIfPresent(REPLICA, (server, at) -> at.withStatus(slow));

@@ -50,6 +50,7 @@ class RankingTest {
                         List.of(),
                         List.of(),
                         List.of(),
+                        Map.of(),
                         null,
                         Map.of("version", version)));
     }

@@ -203,6 +203,11 @@ public final class SimServer {
 
     // faults and options
     final SimConnectionLimit connectionLimit = new SimConnectionLimit();
+    boolean flushesCommits = true;
+    boolean truncatesAtRecovery;
+    /** Further settings that it reports, without any effect on its behaviour. */
+    final Map<String, String> reportedSettings = new HashMap<>();
+
     private boolean isOutOfConnections;
     private MissingPrivileges missingPrivileges = MissingPrivileges.NONE;
     private long diskFullSince = -1;
@@ -1205,6 +1210,7 @@ public final class SimServer {
                         List.of(),
                         promotionBlockers,
                         List.of(),
+                        Map.of(),
                         null,
                         settings(isProbe))
                 .withFailoverWarnings();
@@ -1241,6 +1247,7 @@ public final class SimServer {
                 List.of(),
                 List.of(),
                 List.of(),
+                Map.of(),
                 null,
                 Map.of());
     }
@@ -1346,6 +1353,12 @@ public final class SimServer {
         Map<String, String> all = new HashMap<>(settings);
         all.put(ServerStatus.BINLOG_WRITES, Integer.toString(binlog.size() - loggedAtStart));
         connectionLimit.addTo(all);
+        all.put("sync_binlog", flushesCommits ? "1" : "0");
+        all.put("innodb_flush_log_at_trx_commit", flushesCommits ? "1" : "2");
+        if (isMariaDb) {
+            all.put("rpl_status", truncatesAtRecovery ? "IDLE_SLAVE" : "AUTH_MASTER");
+        }
+        all.putAll(reportedSettings);
         if (source != null && (isMariaDb || (isProbe && showsHeartbeats))) {
             all.put(ServerStatus.HEARTBEAT_PERIOD, Double.toString(heartbeatSeconds));
             all.put(ServerStatus.HEARTBEATS, Long.toString(heartbeats));

@@ -62,6 +62,7 @@ final class Wire {
                 status.replicationBlockers(),
                 status.promotionBlockers(),
                 status.failoverWarnings(),
+                status.findings(),
                 status.blockedWrites(),
                 Map.of());
     }

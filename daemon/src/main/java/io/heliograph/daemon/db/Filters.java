@@ -1,0 +1,104 @@
+package io.heliograph.daemon.db;
+
+import io.heliograph.kv.ServerText;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.StringJoiner;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The checks of {@link Prerequisite} for filters. In {@link ServerStatus#settings}, a filter has the name of its status
+ * column in lower case. Sources: "How Servers Evaluate Replication Filtering Rules" in the MySQL manual; "Replication
+ * Filters", "Selectively Skipping Replication of Binlog Events" and "CHANGE MASTER TO" in the MariaDB manual.
+ */
+public final class Filters {
+
+    /** A probe cuts a value off at this length, so a list that reaches it may have further rules. */
+    public static final int MAX_LENGTH = 300;
+
+    private static final List<String> REPLICATION = List.of(
+            "replicate_do_db",
+            "replicate_ignore_db",
+            "replicate_do_table",
+            "replicate_ignore_table",
+            "replicate_wild_do_table",
+            "replicate_wild_ignore_table",
+            "replicate_rewrite_db",
+            "replicate_ignore_server_ids",
+            "replicate_do_domain_ids",
+            "replicate_ignore_domain_ids",
+            "replicate_events_marked_for_skip");
+
+    private static final List<String> BINARY_LOG = List.of("binlog_do_db", "binlog_ignore_db");
+
+    private static final List<String> ALL =
+            Stream.concat(REPLICATION.stream(), BINARY_LOG.stream()).toList();
+
+    private static final Pattern COMMA = Pattern.compile(",");
+
+    /** A wildcard pattern may escape the underscore. */
+    private static final Pattern SYSTEM_SCHEMA = Pattern.compile("mysql|sys|(information|performance)\\\\?_schema");
+
+    private Filters() {}
+
+    /** Returns the filters among the columns of a row, as settings. Empty filters are left out. */
+    public static Map<String, String> settings(Map<String, String> row) {
+        Map<String, String> filters = new HashMap<>();
+        row.forEach((column, value) -> {
+            if (!value.isEmpty() && (column.startsWith("Replicate_") || column.startsWith("Binlog_"))) {
+                filters.put(column.toLowerCase(Locale.ROOT), truncated(value));
+            }
+        });
+        filters.keySet().retainAll(ALL);
+        return filters;
+    }
+
+    static String ofReplication(ServerStatus status) {
+        return finding("has replication filters (", REPLICATION, false, status);
+    }
+
+    static String ofBinaryLog(ServerStatus status) {
+        return finding("filters its binary log (", BINARY_LOG, false, status);
+    }
+
+    /** Servers with the same rules have the same finding, whatever the order of the rules. */
+    static String ofSystemSchemas(ServerStatus status) {
+        return finding("filters system schemas (", ALL, true, status);
+    }
+
+    private static String finding(String prefix, List<String> filters, boolean isOfSystemSchemas, ServerStatus status) {
+        StringJoiner found = new StringJoiner(" and ", prefix, ")").setEmptyValue("");
+        for (String filter : filters) {
+            String rules = status.settings().get(filter);
+            if (rules != null && ignoresOnlySystemSchemas(filter, rules) == isOfSystemSchemas) {
+                found.add(assignment(filter, rules));
+            }
+        }
+        return found.toString();
+    }
+
+    private static boolean ignoresOnlySystemSchemas(String filter, String rules) {
+        boolean namesTables = filter.endsWith("_ignore_table");
+        return (namesTables || filter.endsWith("_ignore_db"))
+                && rules.length() < MAX_LENGTH
+                && COMMA.splitAsStream(rules)
+                        .map(rule -> namesTables ? rule.split("\\.", 2)[0] : rule)
+                        .allMatch(SYSTEM_SCHEMA.asMatchPredicate());
+    }
+
+    /** A variable with its list of values, sorted, and safe to show. */
+    static String assignment(String variable, String values) {
+        return COMMA.splitAsStream(truncated(values))
+                .map(value -> ServerText.name(value.strip().replace("->", ":")))
+                .sorted()
+                .collect(Collectors.joining(",", variable + " = ", ""));
+    }
+
+    private static String truncated(String value) {
+        return value.substring(0, Math.min(value.length(), MAX_LENGTH));
+    }
+}

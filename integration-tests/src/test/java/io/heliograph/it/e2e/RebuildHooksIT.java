@@ -162,6 +162,53 @@ class RebuildHooksIT {
     }
 
     @Test
+    void when_the_name_of_a_binary_log_contains_a_client_command_then_it_is_refused() throws Exception {
+        start(1);
+        Path data = data(1);
+        servers.server(1).stop();
+        String name = "binlog.000001' limit 1;system touch executed;select '.000001";
+        Files.copy(data.resolve("binlog.000001"), data.resolve(name));
+        Files.writeString(data.resolve("binlog.index"), "./binlog.000001\n./" + name + "\n");
+        servers.server(1).startWithoutWaiting();
+        await(() -> servers.query(1, "select 1").equals("1"));
+
+        expectRefusal(save(1, "0-1:1-1"), 1, "not a plain file name");
+    }
+
+    /** A filter on the client's output stands for a server that lies. */
+    @Test
+    void when_a_server_forges_its_events_then_the_binlog_tool_gets_none_of_that_text() throws Exception {
+        start(1);
+        String forge = "site_forge() { mariadb \"$@\" | sed -E '/Gtid|Query/%s'; }; mariadb=site_forge";
+
+        hooks.configure(hooks.saveErrant(), forge.formatted("s/^binlog.000001/--result-file=executed/"));
+        assertThat(Commands.text(save(1, "0-1:1-1").exits(0).file())).contains(TABLE);
+
+        hooks.configure(hooks.saveErrant(), forge.formatted("s/\\t[0-9]+/&x/"));
+        expectRefusal(save(1, "0-1:1-1"), 1, "invalid position");
+    }
+
+    @Test
+    void when_the_donor_sends_code_as_its_size_or_position_then_the_recipient_does_not_run_it() throws Exception {
+        start(2);
+        Path executed = directory.resolve("executed");
+        hooks.configure(hooks.rebuild(), "gtids_of_backup() { echo '0-1-sleep(1)'; echo 0-1-1; }");
+        expectRefusal(rebuild(2, 1, "running", ALL), 1, "invalid GTIDs");
+
+        hooks.configure(
+                hooks.rebuild(),
+                "check_donor() { echo \"donor: 1 $(mariadb-backup --version 2>&1 | series)\" 'options[$(>%s)]'; }"
+                        .formatted(executed));
+        expectRefusal(rebuild(2, 1, "stopped", ""), 69, "invalid server id, version or size");
+    }
+
+    private void expectRefusal(Run run, int exitCode, String cause) throws InterruptedException {
+        await(() -> !run.process().isAlive());
+        assertThat(directory.resolve("executed")).doesNotExist();
+        run.fails(exitCode, cause);
+    }
+
+    @Test
     void when_the_donor_is_under_load_then_the_copy_replicates_survives_a_crash_and_can_be_promoted() throws Exception {
         start(3, "--rpl-semi-sync-slave-enabled", "--event-scheduler=ON", "--gtid-strict-mode");
         servers.run(
@@ -443,6 +490,7 @@ class RebuildHooksIT {
         String[] server = address.split(":");
         Path output = Files.createTempFile(directory, "hook", ".log");
         ProcessBuilder builder = new ProcessBuilder(hook.toString(), "orders", server[0], server[1]);
+        builder.directory(directory.toFile());
         builder.environment().clear();
         builder.environment().put("PATH", "/usr/local/bin:/usr/bin:/bin");
         variables.forEach((name, value) -> builder.environment().put("HELIOGRAPH_" + name, value));

@@ -243,6 +243,9 @@ public final class BinaryFormat {
         for (HostPort server : servers) {
             RoleState.Server entry = state.of(server);
             writeString(out, entry.runId());
+            out.writeLong(entry.relayLog().file());
+            out.writeLong(entry.relayLog().start());
+            out.writeLong(entry.relayLog().threadStarts());
             writeList(out, entry.flags(), (unused, flag) -> out.writeByte(flag.wireId()));
             writeHostPorts(out, entry.formerSources());
             writeString(out, entry.fencedGtids());
@@ -261,6 +264,7 @@ public final class BinaryFormat {
                     server,
                     new RoleState.Server(
                             readString(in),
+                            new RelayLog(in.readLong(), in.readLong(), in.readLong()),
                             Set.copyOf(readList(
                                     in, unused -> ofWireId(RoleState.Flag.values(), RoleState.Flag::wireId, in))),
                             readHostPorts(in),

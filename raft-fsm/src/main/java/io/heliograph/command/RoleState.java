@@ -54,7 +54,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
     public enum Flag {
         /** It is in the semi-sync set: it may send ACKs to the master. Never set for the master. */
         MEMBER(1),
-        /** This member may have lost writes that it had acknowledged, because a restart can discard the relay log. */
+        /** This member may have lost writes that it had acknowledged: it has restarted, or discarded its relay log. */
         UNVERIFIED(2),
         /** Its last process started with ACKs on, so that the end of that process does not prove that it will send none. */
         STARTS_WITH_ACKS(3),
@@ -96,7 +96,12 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
          * This master may still wait indefinitely for ACKs, although lossless automatic failover has been turned off. The leader clears the flag
          * once commits cannot block.
          */
-        SEMI_SYNC_LEFT_ON(21);
+        SEMI_SYNC_LEFT_ON(21),
+        /**
+         * After a restart, this master may lack acknowledged commits. Either the recorded process does not flush them, or a
+         * later process has shown signs of a loss.
+         */
+        NOT_DURABLE(22);
 
         private final int wireId;
 
@@ -111,6 +116,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
 
     /**
      * @param runId the {@link KnownServer#runId} of the process that the flags are about; empty if unknown
+     * @param relayLog the relay log in which this member keeps what it acknowledges to the master
      * @param formerSources earlier masters to which it may still send ACKs, because it has not been repointed; sorted. It is a member again
      *     if one of them is promoted
      * @param fencedGtids with {@link Flag#NO_ACKNOWLEDGED_LOSS}, its GTID set when a leader first saw it read-only; empty before that
@@ -122,6 +128,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
      */
     public record Server(
             String runId,
+            RelayLog relayLog,
             Set<Flag> flags,
             List<HostPort> formerSources,
             String fencedGtids,
@@ -129,7 +136,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
             String errantGtids,
             @Nullable Rebuild rebuild) {
 
-        static final Server NONE = new Server("", Set.of(), List.of(), "", "", "", null);
+        static final Server NONE = new Server("", RelayLog.EMPTY, Set.of(), List.of(), "", "", "", null);
 
         public Server {
             flags = Collections.unmodifiableSet(copy(flags));
@@ -148,6 +155,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
             Flag.INCOMPLETE,
             Flag.BELOW_DONOR,
             Flag.UNVERIFIED,
+            Flag.NOT_DURABLE,
             Flag.STARTS_WITH_ACKS,
             Flag.DECLARED_STOPPED));
 
@@ -268,6 +276,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                         server,
                         new Server(
                                 before.runId(),
+                                before.relayLog(),
                                 next,
                                 before.formerSources(),
                                 before.fencedGtids(),
@@ -283,6 +292,22 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                 server,
                 new Server(
                         runId,
+                        old.relayLog,
+                        old.flags,
+                        old.formerSources,
+                        old.fencedGtids,
+                        old.ambiguousGtids,
+                        old.errantGtids,
+                        old.rebuild));
+    }
+
+    public RoleState withRelayLog(HostPort server, RelayLog relayLog) {
+        Server old = of(server);
+        return with(
+                server,
+                new Server(
+                        old.runId,
+                        relayLog,
                         old.flags,
                         old.formerSources,
                         old.fencedGtids,
@@ -297,6 +322,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                 server,
                 new Server(
                         old.runId,
+                        old.relayLog,
                         old.flags,
                         sources,
                         old.fencedGtids,
@@ -311,6 +337,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                 server,
                 new Server(
                         old.runId,
+                        old.relayLog,
                         old.flags,
                         old.formerSources,
                         gtids,
@@ -324,7 +351,14 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         return with(
                 server,
                 new Server(
-                        old.runId, old.flags, old.formerSources, old.fencedGtids, gtids, old.errantGtids, old.rebuild));
+                        old.runId,
+                        old.relayLog,
+                        old.flags,
+                        old.formerSources,
+                        old.fencedGtids,
+                        gtids,
+                        old.errantGtids,
+                        old.rebuild));
     }
 
     public RoleState withErrantGtids(HostPort server, String gtids) {
@@ -333,6 +367,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                 server,
                 new Server(
                         old.runId,
+                        old.relayLog,
                         old.flags,
                         old.formerSources,
                         old.fencedGtids,
@@ -347,6 +382,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                 server,
                 new Server(
                         old.runId,
+                        old.relayLog,
                         old.flags,
                         old.formerSources,
                         old.fencedGtids,
@@ -424,6 +460,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         RoleState next = forEach((state, server) -> state.without(
                         server, Flag.MEMBER, Flag.UNVERIFIED, Flag.STARTS_WITH_ACKS, Flag.DECLARED_STOPPED)
                 .withFormerSources(server, List.of())
+                .withRelayLog(server, RelayLog.EMPTY)
                 .withRunId(server, has(server, Flag.REPLACED) ? of(server).runId() : ""));
         for (HostPort server : replicas) {
             next = next.set(server, !has(server, Flag.INCOMPLETE), Flag.MEMBER, Flag.UNVERIFIED);
@@ -462,6 +499,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                     isIncomplete || has(server, Flag.AHEAD_OF_MASTER) || has(server, Flag.MAY_HAVE_DIVERGED);
             next = next.set(server, isIncomplete, Flag.INCOMPLETE)
                     .set(server, mayHaveDiverged, Flag.MAY_HAVE_DIVERGED)
+                    .set(server, has(server, Flag.NOT_DURABLE), Flag.NOT_DURABLE)
                     .set(server, has(server, Flag.SEMI_SYNC_LEFT_ON), Flag.SEMI_SYNC_LEFT_ON);
         }
         return next;
@@ -492,9 +530,11 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                             server,
                             Flag.ENABLE_EVENTS,
                             Flag.ENABLE_SEMI_SYNC,
+                            Flag.NOT_DURABLE,
                             Flag.SEMI_SYNC_LEFT_ON,
                             Flag.NEEDS_PURGED,
                             Flag.NO_ACKNOWLEDGED_LOSS)
+                    .withRelayLog(server, RelayLog.EMPTY)
                     // another master reuses none of the old one's GTIDs
                     .set(server, has(server, Flag.AHEAD_OF_MASTER) && master.equals(old), Flag.AHEAD_OF_MASTER)
                     .set(server, has(server, Flag.MEMBER) || sources.contains(master), Flag.MEMBER)

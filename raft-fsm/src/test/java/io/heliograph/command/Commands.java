@@ -89,6 +89,7 @@ final class Commands {
                     IPV4.address(),
                             new RoleState.Server(
                                     "1700000000",
+                                    new RelayLog(2, -293, 1),
                                     // those that existed when the golden bytes were made
                                     EnumSet.range(RoleState.Flag.MEMBER, RoleState.Flag.SEEN_AWAITING_ACKS),
                                     List.of(IPV6.address()),
@@ -105,7 +106,8 @@ final class Commands {
                                             new Reparent.Wait("no-donor", null, "why", "run"),
                                             List.of(new Step(1_700_000_000_000L, Step.Type.SAVED, "file")))),
                     IPV6.address(),
-                            new RoleState.Server("", Set.of(RoleState.Flag.REJOIN), List.of(), "", "", "", null)));
+                            new RoleState.Server(
+                                    "", RelayLog.EMPTY, Set.of(RoleState.Flag.REJOIN), List.of(), "", "", "", null)));
 
     private Commands() {}
 
@@ -306,7 +308,15 @@ final class Commands {
                         protection,
                         Map.of(
                                 each.from(),
-                                new RoleState.Server(each.reason(), flags, each.earlierMasters(), "", "", "", null))));
+                                new RoleState.Server(
+                                        each.reason(),
+                                        new RelayLog(2, -293, 1),
+                                        flags,
+                                        each.earlierMasters(),
+                                        "",
+                                        "",
+                                        "",
+                                        null))));
         return Map.ofEntries(
                 Map.entry(
                         Pause.class,

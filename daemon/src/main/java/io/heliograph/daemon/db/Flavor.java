@@ -1,5 +1,6 @@
 package io.heliograph.daemon.db;
 
+import io.heliograph.command.RelayLog;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -80,8 +81,8 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
 
     // ---- behaviour
 
-    /** Whether a replica can be made to apply transactions that have its own {@code server_id}, without a restart. */
-    public abstract boolean canReplicateOwnTransactions();
+    /** See {@link ServerStatus#relayLog}. The replica has a source. */
+    abstract RelayLog relayLog(ServerStatus replica);
 
     /**
      * Whether crash recovery truncates the binary log of a server that starts with the replica side of semi-sync on.

@@ -298,6 +298,15 @@ public final class GtidSet {
         return size() + (size() == 1 ? " transaction" : " transactions");
     }
 
+    /** The lowest sequence number of any origin; 0 for the empty set. */
+    long lowestNumber() {
+        return origins().values().stream()
+                .flatMap(List::stream)
+                .mapToLong(interval -> interval[0])
+                .min()
+                .orElse(0);
+    }
+
     /** Number of transactions. */
     public long size() {
         return origins().values().stream()

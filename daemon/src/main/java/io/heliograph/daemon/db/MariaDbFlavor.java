@@ -1,5 +1,6 @@
 package io.heliograph.daemon.db;
 
+import io.heliograph.command.RelayLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,9 +39,20 @@ final class MariaDbFlavor extends Flavor {
         return Optional.of(OLDEST).filter(oldest -> isOlder(fullVersion, oldest));
     }
 
+    /**
+     * A new relay log begins with file 1, and continues in file 2 once the receiver has connected. Within a file, the
+     * applier's positions in the relay log and in the source's binary log advance together. Measured on 10.11.
+     */
     @Override
-    public boolean canReplicateOwnTransactions() {
-        return true;
+    RelayLog relayLog(ServerStatus replica) {
+        long file = replica.trailingNumber(ServerStatus.RELAY_LOG_FILE);
+        return file <= 1 && replica.isDrained()
+                ? RelayLog.EMPTY
+                : new RelayLog(
+                        file,
+                        replica.trailingNumber(ServerStatus.APPLIED_SOURCE_POSITION)
+                                - replica.trailingNumber(ServerStatus.RELAY_LOG_POSITION),
+                        replica.trailingNumber("com_start_slave") + replica.trailingNumber("com_start_all_slaves"));
     }
 
     @Override

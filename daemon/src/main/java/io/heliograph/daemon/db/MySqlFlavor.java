@@ -1,5 +1,6 @@
 package io.heliograph.daemon.db;
 
+import io.heliograph.command.RelayLog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,9 +42,12 @@ final class MySqlFlavor extends Flavor {
                 .filter(unused -> TOO_OLD.matcher(fullVersion).lookingAt());
     }
 
+    /** {@code Retrieved_Gtid_Set} is cleared only with the relay log (MySQL manual, "SHOW REPLICA STATUS Statement"). */
     @Override
-    public boolean canReplicateOwnTransactions() {
-        return false;
+    RelayLog relayLog(ServerStatus replica) {
+        ServerStatus.Source source = replica.sources().get(0);
+        GtidSet ofSource = source.retrieved().of(source.id());
+        return ofSource.isEmpty() ? RelayLog.EMPTY : new RelayLog(1, ofSource.lowestNumber(), RelayLog.NOT_COUNTED);
     }
 
     @Override

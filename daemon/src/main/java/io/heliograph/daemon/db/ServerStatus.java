@@ -3,6 +3,7 @@ package io.heliograph.daemon.db;
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.heliograph.command.RelayLog;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -94,6 +95,13 @@ public record ServerStatus(
 
     public static final String THREADS_CONNECTED = "threads_connected";
 
+    /** The keys in {@link #settings} for the applier's position: in the relay log, and in the source's binary log. */
+    public static final String RELAY_LOG_FILE = "relay_log_file";
+
+    public static final String RELAY_LOG_POSITION = "relay_log_pos";
+    public static final String APPLIED_SOURCE_POSITION = "exec_master_log_pos";
+
+    private static final Pattern TRAILING_NUMBER = Pattern.compile("\\d{1,18}$");
     private static final Pattern SECONDS = Pattern.compile("\\d{1,9}(\\.\\d+)?");
 
     /** MySQL manual, "Replication I/O (Receiver) Thread States". */
@@ -276,6 +284,29 @@ public record ServerStatus(
                 : position.union(sources.get(0).retrieved()).having(history);
     }
 
+    /** Whether it has applied its whole relay log. */
+    public boolean isDrained() {
+        return executed().contains(retrieved());
+    }
+
+    /** The identity of its relay log. {@link RelayLog#EMPTY} without a source, and in a status that another node has probed. */
+    public RelayLog relayLog() {
+        return sources.isEmpty() ? RelayLog.EMPTY : flavor().relayLog(this);
+    }
+
+    /** Whether starting a replication thread would discard transactions that it has received. */
+    public boolean losesRelayLogOnStart() {
+        return flavor().discardsRelayLogOnStart()
+                && sources.stream().noneMatch(source -> source.isStarted() || source.isApplying())
+                && !isDrained();
+    }
+
+    /** The number at the end of a setting; 0 if there is none. */
+    long trailingNumber(String setting) {
+        Matcher number = TRAILING_NUMBER.matcher(settings.getOrDefault(setting, ""));
+        return number.find() ? Long.parseLong(number.group()) : 0;
+    }
+
     /** The part of {@link #position} that originated on this server. */
     public GtidSet originated() {
         return position.of(id);
@@ -287,12 +318,13 @@ public record ServerStatus(
     }
 
     /**
-     * The transactions with this MariaDB server's {@code server_id} that the other server has, and this one lacks. Empty for MySQL. A server
-     * that was rebuilt from a backup lists none of its own transactions, but has those before its position.
+     * The transactions with this server's id that the other server has, and this one lacks. A replica would skip them
+     * without an error, so only a rebuild brings them back. A MariaDB server that was rebuilt from a backup lists none of
+     * its own transactions, but has those before its position.
      */
     public GtidSet ownMissingFrom(ServerStatus other) {
-        GtidSet missing = other.history.of(id).subtract(executed());
-        return everOriginated().isEmpty() ? missing.notBefore(position) : missing;
+        GtidSet missing = other.position.union(other.history).of(id).subtract(executed());
+        return everOriginated().isEmpty() && !history.isEmpty() ? missing.notBefore(position) : missing;
     }
 
     /**
@@ -590,10 +622,7 @@ public record ServerStatus(
             return false;
         }
         return !mustDrainForTimeouts()
-                || (!isDelayed()
-                        && (sources.get(0).isReceiving()
-                                ? lagSeconds() <= 1
-                                : executed().contains(retrieved())));
+                || (!isDelayed() && (sources.get(0).isReceiving() ? lagSeconds() <= 1 : isDrained()));
     }
 
     /** Whether it has an {@code SQL_Delay}. */

@@ -307,7 +307,7 @@ class FailoverDecisionsIT extends ReparentFixture {
 
     /** With init_rpl_role, crash recovery can truncate an acknowledged transaction. The new master has it under the old one's server_id. */
     @Test
-    void when_the_old_master_lacks_one_of_its_own_transactions_then_it_fetches_it_when_it_rejoins() throws Exception {
+    void when_the_old_master_lacks_one_of_its_own_transactions_then_it_needs_a_rebuild() throws Exception {
         replicateSemiSynchronously();
         enableAutoFailover(Map.of());
         databases.server(1).stop();
@@ -317,9 +317,12 @@ class FailoverDecisionsIT extends ReparentFixture {
 
         databases.server(1).startWithoutWaiting();
 
-        await("the rejoin").atMost(SOON).ignoreExceptions().until(() -> query(1, "select max(i) from notes")
-                .equals("200"));
-        assertThat(query(1, "select group_concat(i order by i) from notes")).isEqualTo("100,200");
+        await("the condition").atMost(SOON).untilAsserted(() -> assertThat(group.awaitLeader()
+                        .get("/v1/clusters/orders/topology")
+                        .orThrow()
+                        .toString())
+                .contains("of its own, which it would skip", "heliograph rebuild orders " + address(1)));
+        assertThat(query(1, "select count(*) from notes where i >= 100")).isEqualTo("0");
     }
 
     @Test

@@ -45,9 +45,8 @@ class MariaDbProtectionIT extends ProtectionContract {
         }
 
         expectMaster(replica, "restart with truncation in the cooldown");
-        awaitProtectionBy(master);
-        application.stop();
-        eventually("all rows", () -> assertThat(rows(master)).isEqualTo(rows(replica)));
+        eventually("the advice", () -> assertThat(topology().toString())
+                .contains("of its own, which it would skip", "heliograph rebuild"));
     }
 
     private int rows(int server) throws SQLException {

@@ -7,95 +7,13 @@ import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Operation.Acks;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.Outcome.State;
-import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.sim.SimServers;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestInstance;
 
 /** What each {@link Operation} does to a server. The simulated servers and the real ones pass the same assertions. */
-@TestInstance(TestInstance.Lifecycle.PER_CLASS)
-abstract class OperationContract {
-
-    static final Operation<Boolean> PROMOTE = new Operation.Promote(0, 0);
-    private static final Operation<Boolean> PROMOTE_WITH_SEMI_SYNC = new Operation.Promote(1, SimServers.DAY_MILLIS);
-
-    ServerPair servers;
-
-    abstract ServerPair start() throws Exception;
-
-    @BeforeAll
-    void startServers() throws Exception {
-        servers = start();
-    }
-
-    @BeforeEach
-    void reset() {
-        servers.reset();
-        commit(1);
-        awaitReplicated(1, 2);
-    }
-
-    @AfterAll
-    void stopServers() {
-        if (servers != null) {
-            servers.close();
-        }
-    }
-
-    <T> Outcome<T> run(int server, Operation<T> operation) {
-        servers.read(server);
-        return servers.execute(server, operation);
-    }
-
-    /** Runs an operation twice, as a new leader may: each one is idempotent. */
-    void succeed(int server, Operation<Boolean> operation) {
-        assertThat(run(server, operation)).isEqualTo(Outcome.ok(true));
-        assertThat(run(server, operation)).as("the repetition").isEqualTo(Outcome.ok(true));
-    }
-
-    private void awaitResult(CompletableFuture<Boolean> commit, boolean isAcknowledged) {
-        servers.eventually(() -> assertThat(commit).isCompletedWithValue(isAcknowledged));
-    }
-
-    void commit(int server) {
-        awaitResult(servers.write(server), true);
-    }
-
-    private CompletableFuture<Boolean> beginWaitingCommit(int server) {
-        CompletableFuture<Boolean> commit = servers.write(server);
-        servers.eventually(() -> assertThat(servers.hasWaitingCommit(server)).isTrue());
-        assertThat(commit).isNotDone();
-        return commit;
-    }
-
-    private GtidSet executed(int server) {
-        return servers.read(server).executed();
-    }
-
-    void awaitReplicated(int source, int replica) {
-        GtidSet written = executed(source);
-        servers.eventually(() -> assertThat(written.subtract(executed(replica))).isEqualTo(GtidSet.NONE));
-    }
-
-    ServerStatus.Source source(int replica) {
-        return servers.read(replica).sources().get(0);
-    }
-
-    private void enableSemiSync() {
-        succeed(2, new Operation.ConfigureReplica(Acks.ON, false));
-        succeed(1, PROMOTE_WITH_SEMI_SYNC);
-        commit(1);
-    }
-
-    private Operation<Boolean> repoint(int source, GtidSet errant, boolean sendsAcks, boolean mustStart) {
-        return new Operation.Repoint(
-                servers.address(source), errant, sendsAcks ? Acks.ON : Acks.UNCHANGED, mustStart, mustStart);
-    }
+abstract class OperationContract extends ServerContract {
 
     // ---- the lock
 
@@ -235,16 +153,6 @@ abstract class OperationContract {
         servers.eventually(() -> assertThat(servers.read(1).semiSyncClients()).isOne());
         assertThat(servers.hasWaitingCommit(1)).isTrue();
         assertThat(waiting).isNotDone();
-    }
-
-    /** Returns the master's GTID set, whose last transaction is only in the relay log of server 2. */
-    private GtidSet fillRelayLog() {
-        servers.stopApplier(2);
-        commit(1);
-        GtidSet written = executed(1);
-        servers.eventually(() -> assertThat(servers.read(2).retrieved()).isEqualTo(written));
-        assertThat(written.subtract(executed(2)).size()).isOne();
-        return written;
     }
 
     @Test

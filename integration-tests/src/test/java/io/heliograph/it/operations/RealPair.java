@@ -20,6 +20,7 @@ import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.it.servers.MySqlServer.Release;
+import io.heliograph.it.servers.RealServer;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
@@ -35,6 +36,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Two MariaDB or two MySQL servers, changed through {@link AdminConnections} by a user with the documented privileges. */
@@ -46,7 +48,7 @@ final class RealPair implements ServerPair {
             server -> new DatabaseLogin(MariaDbReplicas.ADMIN, MariaDbReplicas.PASSWORD, null, true);
 
     /** A server, and its account with all privileges. */
-    private record Server(String address, String jdbcUrl, String user, String password) {}
+    private record Server(RealServer process, String address, String jdbcUrl, String user, String password) {}
 
     /** Null for MariaDB. */
     private final @Nullable Release release;
@@ -80,22 +82,22 @@ final class RealPair implements ServerPair {
         }
     }
 
-    static RealPair mariaDb() throws SQLException {
-        MariaDbReplicas started = MariaDbReplicas.start(2, "--master-retry-count=2");
+    static RealPair mariaDb(String... options) throws SQLException {
+        MariaDbReplicas started = MariaDbReplicas.start(2, with(options, "--master-retry-count=2"));
         List<Server> servers = new ArrayList<>();
         for (int number = 1; number <= 2; number++) {
             started.createAdmin(number);
             MariaDbServer each = started.server(number);
-            servers.add(new Server(each.address(), each.jdbcUrl(), each.user(), each.password()));
+            servers.add(new Server(each, each.address(), each.jdbcUrl(), each.user(), each.password()));
         }
         return new RealPair(null, servers, started::close);
     }
 
-    static RealPair mySql(Release release) throws SQLException {
+    static RealPair mySql(Release release, String... options) throws SQLException {
         String plugins = release.semiSyncPlugins();
         List<MySqlServer> started = Concurrently.start(List.<Supplier<MySqlServer>>of(
-                () -> MySqlServer.start(release, "--server-id=1", plugins),
-                () -> MySqlServer.start(release, "--server-id=2", plugins)));
+                () -> MySqlServer.start(release, with(options, "--server-id=1", plugins)),
+                () -> MySqlServer.start(release, with(options, "--server-id=2", plugins))));
         List<Server> servers = new ArrayList<>();
         for (MySqlServer each : started) {
             each.run(
@@ -106,9 +108,13 @@ final class RealPair implements ServerPair {
                             + (release == Release.V8_0 ? "set_user_id" : "set_any_definer") + " on *.* to "
                             + MariaDbReplicas.ADMIN
                             + "@'%'");
-            servers.add(new Server(each.address(), each.jdbcUrl(), each.user(), each.password()));
+            servers.add(new Server(each, each.address(), each.jdbcUrl(), each.user(), each.password()));
         }
         return new RealPair(release, servers, () -> started.forEach(MySqlServer::close));
+    }
+
+    private static String[] with(String[] options, String... more) {
+        return Stream.concat(Stream.of(more), Stream.of(options)).toArray(String[]::new);
     }
 
     private static String createUser(String name) {
@@ -212,6 +218,11 @@ final class RealPair implements ServerPair {
             }
         }
         held.clear();
+        for (int server = 1; server <= 2; server++) {
+            if (!server(server).process().isAlive()) {
+                start(server);
+            }
+        }
         String replica = either("slave", "replica");
         for (int server = 1; server <= 2; server++) {
             run(server, disableSemiSync(true));
@@ -393,6 +404,32 @@ final class RealPair implements ServerPair {
     @Override
     public void stopApplier(int server) {
         run(server, "stop " + either("slave", "replica") + " sql_thread");
+    }
+
+    @Override
+    public void changeSourceOption(int server) {
+        run(
+                server,
+                "stop replica",
+                either("change master to master", "change replication source to source") + "_connect_retry = 1",
+                "start replica");
+    }
+
+    @Override
+    public int rows(int server) {
+        return Integer.parseInt(run(server, "select count(*) from numbers").get(0));
+    }
+
+    @Override
+    public void kill(int server) {
+        server(server).process().stop();
+        leader.release(ALIAS);
+    }
+
+    @Override
+    public void start(int server) {
+        server(server).process().startWithoutWaiting();
+        await().atMost(Patience.seconds(90)).ignoreExceptions().untilAsserted(() -> run(server, "do 0"));
     }
 
     @Override

@@ -55,6 +55,18 @@ interface ServerPair extends AutoCloseable {
 
     void stopApplier(int server);
 
+    /** Stops both replication threads, changes an option of the source, and starts them. */
+    void changeSourceOption(int server);
+
+    /** The number of rows that its table has. Only differences are meaningful. */
+    int rows(int server);
+
+    /** Sends SIGKILL. */
+    void kill(int server);
+
+    /** Starts a killed server, and waits until it responds. */
+    void start(int server);
+
     /** Creates a scheduled event on server 1, and returns its name as {@code schema.name}. */
     String createEvent(String name, boolean isEnabled);
 

@@ -22,6 +22,7 @@ final class SimulatedPair implements ServerPair {
     private static final int PATIENCE_MILLIS = 10_000;
 
     private final String version;
+    private final boolean hasRecoveryOption;
     /** The leader's connection to each server; 0 for none. */
     private final long[] sessions = new long[3];
     /** Each commit, with a test whether its client has been killed. */
@@ -30,6 +31,12 @@ final class SimulatedPair implements ServerPair {
     private SimServers servers = new SimServers();
 
     SimulatedPair(String version) {
+        this(version, false);
+    }
+
+    /** @param hasRecoveryOption see {@link RecoveryOptionContract} */
+    SimulatedPair(String version, boolean hasRecoveryOption) {
+        this.hasRecoveryOption = hasRecoveryOption;
         this.version = version;
     }
 
@@ -43,6 +50,7 @@ final class SimulatedPair implements ServerPair {
         servers.add(address(1), version);
         servers.add(address(2), version);
         servers.replicateFrom(server(1), 0);
+        servers.all().forEach(each -> each.setTruncatesAtRecovery(hasRecoveryOption));
         Arrays.fill(sessions, 0);
         commits.clear();
     }
@@ -141,6 +149,26 @@ final class SimulatedPair implements ServerPair {
     @Override
     public void stopApplier(int server) {
         server(server).stopApplier();
+    }
+
+    @Override
+    public void changeSourceOption(int server) {
+        server(server).changeSourceOption();
+    }
+
+    @Override
+    public int rows(int server) {
+        return server(server).transactions().size();
+    }
+
+    @Override
+    public void kill(int server) {
+        server(server).kill();
+    }
+
+    @Override
+    public void start(int server) {
+        server(server).restart(!hasRecoveryOption);
     }
 
     @Override

@@ -191,7 +191,7 @@ public final class MySqlAdmin implements AutoCloseable {
     private static boolean killApplierIfDrained(AdminSession admin) throws ServerError, IOException {
         try (ServerSession other = admin.connect()) {
             ServerStatus now = other.status(TIMEOUT);
-            if (now.executed().contains(now.retrieved())) {
+            if (now.isDrained()) {
                 admin.checkGuard();
                 // the receiver has stopped already
                 String threads = "select id as id from information_schema.processlist where user = 'system user'";
@@ -257,9 +257,7 @@ public final class MySqlAdmin implements AutoCloseable {
         if (!source.executed().contains(needed) && !statusOf(master).hasLogged(needed)) {
             throw new ServerError("", "it has transactions that " + master + " lacks");
         }
-        if (!admin.last().ownMissingFrom(source).isEmpty()) {
-            acceptOwnTransactions(repoint, admin.last().ownMissingFrom(source));
-        }
+
         List<String> assignments = new ArrayList<>();
         if (admin.last().isSemiSyncMaster()) {
             fencing.killCommittingClients(admin.session());
@@ -289,20 +287,6 @@ public final class MySqlAdmin implements AutoCloseable {
             // the rest only now, because commits on the new master may be waiting for this server's ACK
             fencing.disconnectClients(STATEMENT_TIMEOUT);
         }
-    }
-
-    /**
-     * Crash recovery with {@code init_rpl_role} can truncate acknowledged transactions. A MariaDB replica silently skips those with its own
-     * {@code server_id}, unless it is a semi-sync replica with {@code gtid_strict_mode} (MDEV-27760; measured on 10.11).
-     */
-    private void acceptOwnTransactions(Operation.Repoint repoint, GtidSet missing) throws ServerError, IOException {
-        if (repoint.acks() != Operation.Acks.ON) {
-            throw new ServerError(
-                    "",
-                    "it has lost " + missing.size()
-                            + " of its own transactions, which only a semi-sync replica fetches again; rebuild it");
-        }
-        admin.set("gtid_strict_mode", "1");
     }
 
     /** Uses a connection of its own: the source's admin connection may be waiting for this server's semi-sync ACK. */
@@ -384,7 +368,7 @@ public final class MySqlAdmin implements AutoCloseable {
 
     private void awaitDrained() throws ServerError, IOException {
         long end = System.nanoTime() + TIMEOUT.toNanos();
-        while (!admin.refresh().executed().contains(admin.last().retrieved())) {
+        while (!admin.refresh().isDrained()) {
             if (System.nanoTime() > end) {
                 throw new ServerError("", "it has not applied its relay log within " + TIMEOUT.toSeconds() + " s");
             }

@@ -54,7 +54,8 @@ final class StatusQueries {
                   (select group_concat(lower(variable_name), '=', variable_value separator ' ') from information_schema.global_status
                     where variable_name in ('RPL_SEMI_SYNC_MASTER_CLIENTS', 'RPL_SEMI_SYNC_MASTER_STATUS',
                       'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS', 'RPL_SEMI_SYNC_SLAVE_STATUS', 'BINLOG_BYTES_WRITTEN',
-                      'THREADS_CONNECTED', 'RPL_STATUS', 'COM_CHANGE_MASTER', 'COM_STOP_SLAVE'))) as settings */
+                      'THREADS_CONNECTED', 'RPL_STATUS', 'COM_CHANGE_MASTER', 'COM_STOP_SLAVE', 'COM_START_SLAVE',
+                      'COM_START_ALL_SLAVES'))) as settings */
             /*!80000 , @@global.server_uuid as uuid, @@global.gtid_executed as position,
                  (select unix_timestamp() - variable_value from performance_schema.global_status
                   where variable_name = 'Uptime') as run,
@@ -96,13 +97,26 @@ final class StatusQueries {
 
     /** The columns of the replication status that become {@link ServerStatus#settings}, with their keys. */
     private static final Map<String, String> SOURCE_SETTINGS = Map.of(
-            "Slave_heartbeat_period", ServerStatus.HEARTBEAT_PERIOD,
-            "Slave_received_heartbeats", ServerStatus.HEARTBEATS,
-            "Slave_IO_State", ServerStatus.RECEIVER_STATE,
-            "Replica_IO_State", ServerStatus.RECEIVER_STATE,
-            "Connect_Retry", ServerStatus.CONNECT_RETRY,
-            "SQL_Delay", ServerStatus.DELAY,
-            "Last_SQL_Errno", ServerStatus.APPLIER_ERROR);
+            "Slave_heartbeat_period",
+            ServerStatus.HEARTBEAT_PERIOD,
+            "Slave_received_heartbeats",
+            ServerStatus.HEARTBEATS,
+            "Slave_IO_State",
+            ServerStatus.RECEIVER_STATE,
+            "Replica_IO_State",
+            ServerStatus.RECEIVER_STATE,
+            "Connect_Retry",
+            ServerStatus.CONNECT_RETRY,
+            "Relay_Log_File",
+            ServerStatus.RELAY_LOG_FILE,
+            "Relay_Log_Pos",
+            ServerStatus.RELAY_LOG_POSITION,
+            "Exec_Master_Log_Pos",
+            ServerStatus.APPLIED_SOURCE_POSITION,
+            "SQL_Delay",
+            ServerStatus.DELAY,
+            "Last_SQL_Errno",
+            ServerStatus.APPLIER_ERROR);
 
     /** MySQL passes each transaction through one of two caches. MariaDB's DDL bypasses them, but is counted in its bytes. */
     private static final List<String> BINLOG_COUNTERS =

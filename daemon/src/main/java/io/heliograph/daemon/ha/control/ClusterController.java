@@ -9,6 +9,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -29,6 +30,7 @@ import io.heliograph.daemon.ha.rules.Assessment;
 import io.heliograph.daemon.ha.rules.Candidates;
 import io.heliograph.daemon.ha.rules.ConnectionUsage;
 import io.heliograph.daemon.ha.rules.DataLoss;
+import io.heliograph.daemon.ha.rules.Durability;
 import io.heliograph.daemon.ha.rules.ErrantTransactions;
 import io.heliograph.daemon.ha.rules.Evidence;
 import io.heliograph.daemon.ha.rules.FailoverOffer;
@@ -472,7 +474,9 @@ final class ClusterController {
             List<Blocker> holds = holds(state);
             Reaction reaction = Reaction.NONE;
             if (dueFailover(state, cluster, view).isPresent()) {
-                reaction = isReachable ? Reaction.REPROMOTION : Reaction.FAILOVER;
+                reaction = isReachable && !Durability.mayHaveLostCommits(cluster, view)
+                        ? Reaction.REPROMOTION
+                        : Reaction.FAILOVER;
             } else if (cluster.policy().isAutomatic() && !isReachable && readiness instanceof Readiness.Ready) {
                 reaction = Reaction.FAILOVER_AFTER_DELAY;
             } else if (cluster.isDemoting()
@@ -643,8 +647,17 @@ final class ClusterController {
                             Step.Type.WRITES_STOPPED,
                             master + " was last seen writable"))
                     .toList();
-            return assessment.mayRepromoteMaster() && !probe.server().runId().equals(current.blockedRunId)
-                    ? Optional.of(automatic(cluster, view, probe.server().position(), "the master restarted read-only")
+            boolean mayHaveLostCommits = Durability.mayHaveLostCommits(cluster, view);
+            // a replica replaces such a master, and must be proven to be within the maximum data loss
+            Optional<GtidSet> minimum = mayHaveLostCommits && cluster.policy().isAsynchronous()
+                    ? assessment.loss().minimum(cluster.policy().maxDataLossMillis())
+                    : Optional.of(probe.server().position());
+            String cause =
+                    "the master " + (mayHaveLostCommits ? ServerClauses.MAY_HAVE_LOST_COMMITS : "restarted read-only");
+            return assessment.mayRepromoteMaster()
+                            && minimum.isPresent()
+                            && !probe.server().runId().equals(current.blockedRunId)
+                    ? Optional.of(automatic(cluster, view, minimum.get(), cause)
                             .with(outage)
                             .with(Fact.REPROMOTION))
                     : Optional.empty();

@@ -10,6 +10,9 @@ public final class Advice {
 
     public static final String REJOIN_IS_PENDING = "its rejoin is pending; a pause or maintenance delays it";
 
+    public static final String PROMOTE_AFTER_POSSIBLE_LOSS =
+            "promote a replica. The master " + ServerClauses.MAY_HAVE_LOST_COMMITS;
+
     private Advice() {}
 
     /** For a server that does not replicate, and can rejoin. */

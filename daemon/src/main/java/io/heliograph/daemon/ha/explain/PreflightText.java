@@ -12,6 +12,9 @@ public final class PreflightText {
     public static final String ACCEPT_DATA_LOSS =
             "to accept data loss with asynchronous replication, add --max-data-loss 5s";
 
+    public static final String LOSS_UNKNOWN =
+            "the data loss is unknown: nothing proves that the replicas have every acknowledged write";
+
     private PreflightText() {}
 
     public static String cannotBeRepointed(HostPort replica, String error) {

@@ -86,9 +86,11 @@ public final class ReadinessText {
     public static final String ADVICE_BEFORE_FORCE =
             ". Bring that replica or the master back; if you cannot, power the master off and force a failover, which loses such a write";
 
+    public static final String BRING_MASTER_BACK =
+            ". Bring the master back. If you force a failover instead, the data loss is unknown";
+
     public static String semiSyncReplicaUnverified(HostPort server) {
-        return "the semi-sync replica " + server
-                + " has not been seen to catch up since it started, and may have lost acknowledged writes";
+        return "the semi-sync replica " + server + " " + ServerClauses.UNVERIFIED;
     }
 
     public static String possiblePartition(HostPort replica, boolean isMasterAlive) {

@@ -28,8 +28,12 @@ public final class ServerClauses {
     public static final String MAY_HAVE_MORE = "is unreachable, and may have transactions that the others lack";
     public static final String CAN_STILL_ACKNOWLEDGE =
             "can still acknowledge commits: its applier is stopped, and stopping its receiver would discard its relay log";
-    public static final String RESTARTED_UNVERIFIED =
-            "was restarted, and may have lost transactions that no other replica has";
+    public static final String UNVERIFIED =
+            "may have discarded acknowledged writes with its relay log, because the server or its replication was restarted";
+    public static final String WOULD_DISCARD_ONLY_COPY =
+            "has the only copy of some transactions in its relay log. Both of its replication threads are stopped, and MariaDB"
+                    + " discards the relay log when either starts. Leave them stopped, and bring the master back";
+    public static final String MAY_HAVE_LOST_COMMITS = "has restarted, and may have lost acknowledged commits";
     public static final String BEING_FENCED = "is being fenced";
     public static final String APPLYING_RELAY_LOG = "is applying its relay log";
     public static final String PUBLISHED_BUT_UNREACHABLE = "is published, but unreachable";
@@ -100,8 +104,7 @@ public final class ServerClauses {
     }
 
     public static String wouldSkipOwnTransactions(GtidSet own) {
-        return "lacks " + own.sizeText()
-                + " of its own, which it would skip as a replica; give it a new server_id, delete its auto.cnf, and restart it";
+        return "lacks " + own.sizeText() + " of its own, which it would skip as a replica";
     }
 
     public static String skippedOwnTransactions(long count, GtidSet skipped) {

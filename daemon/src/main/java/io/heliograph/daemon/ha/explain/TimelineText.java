@@ -14,6 +14,7 @@ public final class TimelineText {
     public static final String NO_REACHABLE_CANDIDATE = "no reachable replica can be promoted";
     public static final String NAMED_BY_OPERATOR = "named by the operator";
     public static final String RECEIVED_MOST = "it has received the most transactions";
+    public static final String LOSS_UNKNOWN = "the number of lost acknowledged writes is unknown";
     public static final String LOST_UNKNOWN_PERIOD = "an unknown period of writes before the failure may be lost";
     public static final String NOT_REPOINTED_ERRANT = "not repointed, because of errant transactions";
     public static final String REPOINTED_ON_RETURN = "unreachable, and repointed on return";

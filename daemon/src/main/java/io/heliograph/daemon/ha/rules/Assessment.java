@@ -356,9 +356,13 @@ public record Assessment(
                             + (at(server).isDown() && at(master()).isDown() ? ReadinessText.ADVICE_BEFORE_FORCE : ""),
                     needsDeclaration ? Commands.declareStopped(cluster.alias(), server) : command));
         }
-        if (needsVerification && !Replicas.isVerified(cluster, server, at(server))) {
+        if (needsVerification && !Replicas.isVerified(cluster, server, view)) {
             return Optional.of(new Blocker(
-                    Blocker.Kind.RESTARTED, server, ReadinessText.semiSyncReplicaUnverified(server), command));
+                    Blocker.Kind.RESTARTED,
+                    server,
+                    ReadinessText.semiSyncReplicaUnverified(server)
+                            + (isMasterAlive() ? "" : ReadinessText.BRING_MASTER_BACK),
+                    command));
         }
         return stillConnected(server);
     }

@@ -184,6 +184,14 @@ public record Diagnosis(
         if (!isKnown && hasRejoined) {
             return Optional.empty();
         }
+        GtidSet own = view.isReachable(server) ? former.ownMissingFrom(current) : GtidSet.NONE;
+        if (!isKnown && !own.isEmpty()) {
+            return Optional.of(new Verdict(
+                    null,
+                    Condition.ERRANT_TRANSACTIONS,
+                    server + " " + ServerClauses.wouldSkipOwnTransactions(own),
+                    server));
+        }
         String detail =
                 isKnown ? server + " " + ServerClauses.diverged(master, errant) : ConditionText.notRejoined(server);
         return Optional.of(new Verdict(null, Condition.ERRANT_TRANSACTIONS, detail, server));
@@ -237,6 +245,11 @@ public record Diagnosis(
                 condition == Condition.MASTER_READ_ONLY ? holderOfLostTransactions(server, view) : Optional.empty();
         if (ahead.isPresent()) {
             return shown(verdict, Advice.promoteInstead(ahead.get()), Commands.failover(alias));
+        }
+        if (condition == Condition.MASTER_READ_ONLY
+                && cluster.policy().isAutomatic()
+                && Durability.mayHaveLostCommits(cluster, view)) {
+            return shown(verdict, Advice.PROMOTE_AFTER_POSSIBLE_LOSS, Commands.failover(alias));
         }
         String advice = Advice.text(condition, alias, server);
         if ((condition == Condition.DEAD_REPLICA || condition == Condition.ERRANT_TRANSACTIONS)

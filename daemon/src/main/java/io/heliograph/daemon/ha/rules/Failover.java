@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.rules;
 
+import io.heliograph.command.RelayLog;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The first phase of a failover: cuts the replicas off from the old master, and publishes one that has everything that must not be lost.
- * If the old master returns in time, it is published instead.
+ * If the old master returns in time with all its commits, it is published instead; see {@link Durability}.
  */
 final class Failover {
 
@@ -48,6 +49,10 @@ final class Failover {
     private final HostPort master;
     private final Ranking ranking;
     private final Candidates replicas;
+
+    /** See {@link Durability#mayHaveLostCommits}. */
+    private final boolean mayMasterHaveLostCommits;
+
     /** The reachable servers that can have transactions of the old master, which may be among them. */
     private final List<HostPort> members;
     /** The replicas that may be promoted, if they have enough. */
@@ -65,6 +70,7 @@ final class Failover {
         this.master = reparent.from();
         this.ranking = new Ranking(cluster, round.view());
         this.replicas = round.candidates();
+        this.mayMasterHaveLostCommits = Durability.mayHaveLostCommits(cluster, round.view());
         this.members = Stream.concat(
                         Stream.of(master).filter(old -> round.isReachable(old) && !isMasterAbandoned()),
                         replicas.belowMaster().stream().filter(server -> !isErrantNonMember(server)))
@@ -164,7 +170,7 @@ final class Failover {
                 : Round.await(master, ServerClauses.NO_LONGER_DEAD, Commands.abort(cluster.alias()));
     }
 
-    /** For a master that the operator replaces although it responds, for example because its commits hang. */
+    /** For a master that is replaced although it responds, for example because its commits hang. */
     private List<Action> fenceReachableMaster() {
         boolean hasTimedOut = round.hasTakenLongerThan(Attempt.TIMEOUT);
         if (!isMasterAbandoned()) {
@@ -252,10 +258,7 @@ final class Failover {
         if (!master.equals(chosen)) {
             return List.of();
         }
-        // report no loss for a protected cluster: the restart has truncated only unacknowledged transactions
-        GtidSet lost = cluster.roles().isProtected()
-                ? GtidSet.NONE
-                : round.loss().transactions(round.at(master).server());
+        GtidSet lost = round.loss().transactions(round.at(master).server());
         String loss = lost.isEmpty() ? "" : TimelineText.lostInRestart(master, lost.sizeText(), lost);
         if (!isAutomatic()) {
             return round.rollBack(TimelineText.returnedAndStays(master, loss.isEmpty(), loss));
@@ -269,12 +272,14 @@ final class Failover {
     }
 
     private List<Action> checkMayReplaceMaster() {
-        // if the old master is back read-only, and the candidate has all its transactions, only maintenance blocks
-        boolean hasReturned =
-                members.contains(master) && round.hasOldMasterReturnedFor(Objects.requireNonNullElse(chosen, master));
+        // An old master that is back read-only lifts the cooldown, if the candidate has all its transactions.
+        // It makes up for a lack of protection only if it has lost nothing.
+        boolean hasReturned = round.hasOldMasterReturnedFor(Objects.requireNonNullElse(chosen, master));
         return isAutomatic()
                 ? Assessment.blockersOfReplacingMaster(cluster, round.now().millis()).stream()
-                        .filter(blocker -> !hasReturned || blocker.kind() == Blocker.Kind.MAINTENANCE)
+                        .filter(blocker -> !hasReturned
+                                || blocker.kind() == Blocker.Kind.MAINTENANCE
+                                || (mayMasterHaveLostCommits && blocker.kind() == Blocker.Kind.UNPROTECTED))
                         .<Action>map(Action.Wait::new)
                         .toList()
                 : List.of();
@@ -299,13 +304,21 @@ final class Failover {
                 doubts.addAll(await(server, ServerClauses.MAY_HAVE_MORE));
             } else if (isAutomatic() && Replicas.isReceiverStarted(round.at(server))) {
                 doubts.addAll(await(server, ServerClauses.CAN_STILL_ACKNOWLEDGE));
-            } else if (isAutomatic() && !Replicas.isVerified(cluster, server, round.at(server))) {
-                doubts.addAll(await(server, ServerClauses.RESTARTED_UNVERIFIED));
+            } else if (needsVerification(server) && !Replicas.isVerified(cluster, server, round.view())) {
+                doubts.addAll(await(server, ServerClauses.UNVERIFIED));
             }
         }
         return doubts.size() >= (isAutomatic() ? Math.max(1, reparent.semiSync().requiredAcks()) : 1)
                 ? doubts
                 : List.of();
+    }
+
+    private boolean needsVerification(HostPort server) {
+        return isAutomatic()
+                || (!isForced()
+                        && cluster.roles().has(server, RoleState.Flag.MEMBER)
+                        && !Durability.isMasterIntact(cluster, round.view())
+                        && !Replicas.haveEveryAcknowledgedWrite(cluster, round.view()));
     }
 
     /** If only a donor has the last transactions, a candidate replicates from it until it has caught up. */
@@ -345,6 +358,7 @@ final class Failover {
                 () -> drain(donor),
                 () -> checkDonorCanSend(receiver, donor),
                 () -> recordDonor(receiver, donor),
+                () -> releaseRelayLog(receiver),
                 () -> Round.run(
                         receiver,
                         new Operation.Repoint(
@@ -525,7 +539,7 @@ final class Failover {
             return List.of();
         }
         if (!Replicas.isApplierRunning(round.at(server))) {
-            return Round.run(server, new Operation.StartApplier());
+            return startApplier(server);
         }
         List<HostPort> idle = reachableReplicas()
                 .filter(other -> replicas.canBeForced(other) && Replicas.isDrained(round.at(other)))
@@ -545,6 +559,36 @@ final class Failover {
         }
         return Round.await(
                 server, ServerClauses.APPLYING_RELAY_LOG, instead == null ? abortIfMasterIsBack() : force(instead));
+    }
+
+    /** Only a forced failover discards the only copy of a write. */
+    private List<Action> startApplier(HostPort server) {
+        List<Action> start = Round.run(server, new Operation.StartApplier());
+        if (isForced() || !round.at(server).server().losesRelayLogOnStart()) {
+            return start;
+        }
+        return hasCopyOfRelayLog(server)
+                ? Round.firstOf(() -> releaseRelayLog(server), () -> start)
+                : await(server, ServerClauses.WOULD_DISCARD_ONLY_COPY);
+    }
+
+    /** With semi-sync, only a verified member counts: the failover would not wait for another server that fails later. */
+    private boolean hasCopyOfRelayLog(HostPort server) {
+        return members.stream()
+                .filter(other -> !cluster.policy().isLossless()
+                        || (cluster.roles().has(other, RoleState.Flag.MEMBER)
+                                && Replicas.isVerified(cluster, other, round.view())))
+                .map(round::at)
+                .anyMatch(
+                        other -> !other.server().losesRelayLogOnStart() && Replicas.contains(other, round.at(server)));
+    }
+
+    /** Records that no write depends on a relay log which is about to be discarded, so that its server stays verified. */
+    private List<Action> releaseRelayLog(HostPort server) {
+        RoleState next = cluster.roles().withRelayLog(server, RelayLog.EMPTY);
+        return next.equals(cluster.roles()) || !Replicas.isVerified(cluster, server, round.view())
+                ? List.of()
+                : List.of(new Action.CommitRoles(next));
     }
 
     private String whyChosen(HostPort candidate) {
@@ -594,9 +638,9 @@ final class Failover {
         return isForced() || (isAutomatic() && reparent.semiSync().requiredAcks() == 0);
     }
 
-    /** Whether the operator wants another master even if the old one responds. */
+    /** Whether the old master is replaced even if it responds: the operator wants that, or it may have lost commits. */
     private boolean isMasterAbandoned() {
-        return isForced() || reparent.baseline().witnesses().contains(master);
+        return isForced() || reparent.baseline().witnesses().contains(master) || mayMasterHaveLostCommits;
     }
 
     private List<Action> await(HostPort server, String text) {

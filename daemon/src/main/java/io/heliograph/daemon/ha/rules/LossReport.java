@@ -35,7 +35,7 @@ final class LossReport {
     /** Valid once the receivers are stopped. */
     Step fencedStep() {
         String receivers = TimelineText.receiversStopped(master, round.attempt().pendingFence);
-        if (isFencedBySemiSync() || isSeenReadOnly()) {
+        if (isProvenLossless() || isSeenReadOnly()) {
             return round.step(Step.Type.FENCED, receivers);
         }
         return fence().map(fence -> round.step(Step.Type.FENCED, fence.proof() + "; " + receivers))
@@ -54,10 +54,17 @@ final class LossReport {
                     .subtract(promoted.retrieved()));
         }
         List<String> parts = new ArrayList<>();
-        if (!lost.isEmpty()) {
-            parts.add(TimelineText.lostTransactions(candidate, lost.sizeText(), master, lost, isFencedBySemiSync()));
+        boolean isOldMasterComplete = isSeenReadOnly() && Durability.isMasterIntact(round.cluster(), round.view());
+        // the loss of an asynchronous cluster is given as a period, unless the old master is back
+        if (!isProvenLossless()
+                && !isOldMasterComplete
+                && (isSeenReadOnly() || reparent.semiSync().requiredAcks() > 0)) {
+            parts.add(TimelineText.LOSS_UNKNOWN);
         }
-        if (!isFencedBySemiSync() && !isSeenReadOnly()) {
+        if (!lost.isEmpty()) {
+            parts.add(TimelineText.lostTransactions(candidate, lost.sizeText(), master, lost, isProvenLossless()));
+        }
+        if (!isProvenLossless() && !isSeenReadOnly()) {
             parts.add(fence().map(fence -> total(fence, promoted))
                     .orElse(TimelineText.lostWithoutFence(
                             round.loss().millis(promoted).map(DataLoss::seconds).orElse(null))));
@@ -94,18 +101,13 @@ final class LossReport {
                 && !round.probes().get(master).bypassesReadOnly();
     }
 
-    /** Only for a protected cluster do the nodes check that the master's commits keep waiting for ACKs. */
-    private boolean isFencedBySemiSync() {
-        return reparent.semiSync().requiredAcks() > 0
-                && round.cluster().roles().isProtected()
-                && (reparent.kind() == Reparent.Kind.AUTOMATIC_FAILOVER
-                        || (reparent.kind() == Reparent.Kind.MANUAL_FAILOVER && areSemiSyncReplicasVerified()));
-    }
-
-    private boolean areSemiSyncReplicasVerified() {
-        return reparent.semiSync().servers().stream()
-                .filter(server -> !server.equals(master))
-                .allMatch(server ->
-                        round.isReachable(server) && Replicas.isVerified(round.cluster(), server, round.at(server)));
+    /**
+     * Whether semi-sync has fenced the old master, and the candidate has every acknowledged write. A forced failover waits
+     * for neither.
+     */
+    boolean isProvenLossless() {
+        return reparent.kind() != Reparent.Kind.FORCED_FAILOVER
+                && reparent.semiSync().requiredAcks() > 0
+                && Replicas.haveEveryAcknowledgedWrite(round.cluster(), round.view());
     }
 }

@@ -10,6 +10,7 @@ import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.PreflightText;
+import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -253,6 +254,13 @@ public final class Preflight {
 
     // ---- data loss
 
+    /** Whether neither the master nor the semi-sync set can prove that a failover keeps every acknowledged write. */
+    public boolean isLossUnknown() {
+        return request.isFailover()
+                && !Durability.isMasterIntact(cluster, view)
+                && !Replicas.haveEveryAcknowledgedWrite(cluster, view);
+    }
+
     /** A failover without {@code --force} keeps every transaction that a replica has, or may have. */
     private void checkNothingIsLost(@Nullable HostPort to) {
         boolean mayReplaceMaster = blockers.stream().noneMatch(each -> each.kind() == Kind.MASTER_REACHABLE);
@@ -265,12 +273,23 @@ public final class Preflight {
                                 Commands.forceFailover(cluster.alias(), null))
                         : rival)
                 .ifPresent(blockers::add);
-        if (cluster.policy().isLossless() && !cluster.roles().isProtected() && !view.isReachable(from)) {
+        if (cluster.policy().isLossless() && !cluster.roles().isProtected() && isLossUnknown()) {
             blockers.add(new Blocker(
                     Kind.POSSIBLE_DATA_LOSS,
                     from,
                     PreflightText.unprotected(from),
                     Commands.forceFailover(cluster.alias(), to)));
+        }
+        for (HostPort member : cluster.roles().isProtected() && isLossUnknown()
+                ? cluster.roles().members()
+                : List.<HostPort>of()) {
+            if (view.isReachable(member) && !Replicas.isVerified(cluster, member, view)) {
+                blockers.add(new Blocker(
+                        Kind.POSSIBLE_DATA_LOSS,
+                        member,
+                        ReadinessText.semiSyncReplicaUnverified(member),
+                        Commands.forceFailover(cluster.alias(), to)));
+            }
         }
         // the CLI names the best candidate, too, once the operator has confirmed it
         boolean isBest = Objects.equals(to, bestCandidate());

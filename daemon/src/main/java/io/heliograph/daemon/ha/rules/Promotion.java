@@ -77,6 +77,11 @@ final class Promotion {
      * and a replica that has them would differ unnoticed.
      */
     private List<Action> checkForLostTransactions() {
+        if (Durability.mayHaveLostCommits(cluster, round.view())
+                && cluster.policy().isAutomatic()) {
+            return Round.await(
+                    master, ServerClauses.MAY_HAVE_LOST_COMMITS, Commands.forceFailover(cluster.alias(), null));
+        }
         ServerStatus status = round.at(master).server();
         return round.servers().stream()
                 .filter(server -> reparent.kind() != Reparent.Kind.FORCED_FAILOVER

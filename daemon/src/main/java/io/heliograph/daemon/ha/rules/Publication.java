@@ -68,12 +68,9 @@ final class Publication {
                         master,
                         (mayBlockCommits || hasLostSemiSync)
                                 && !cluster.policy().isLossless(),
-                        Flag.ENABLE_SEMI_SYNC)
-                .withRunId(
-                        master,
-                        cluster.policy().isAutomatic()
-                                ? round.at(master).server().runId()
-                                : "");
+                        Flag.ENABLE_SEMI_SYNC);
+        next = Durability.withMasterProcess(
+                cluster, next, master, round.at(master).server());
         next = next.protection() == Protection.RELEASING_COMMITS ? next.with(Protection.UNPROTECTED) : next;
         return cluster.policy().isLossless() && !master.equals(old) ? withSemiSyncSet(next) : next;
     }
@@ -156,12 +153,8 @@ final class Publication {
     /** Whether the new master has every write that an application was told of, and the old one has not restarted unnoticed. */
     private boolean isLosslessFailover() {
         RoleState roles = cluster.roles();
-        boolean hasAskedMembers = reparent.kind() == Reparent.Kind.AUTOMATIC_FAILOVER
-                || (reparent.kind() == Reparent.Kind.MANUAL_FAILOVER
-                        && roles.members().stream()
-                                .allMatch(member -> Replicas.isVerified(cluster, member, round.at(member))));
-        return hasAskedMembers
-                && roles.isProtected()
+        return reparent.isFailover()
+                && new LossReport(round).isProvenLossless()
                 && runIdOfOldMaster().equals(roles.of(old).runId());
     }
 

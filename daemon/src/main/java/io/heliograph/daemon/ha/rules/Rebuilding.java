@@ -249,8 +249,7 @@ final class Rebuilding {
             return await(server, RebuildText.LEAVING);
         }
         RoleState next = Replicas.isReceiverStarted(recipient) ? state.with(server, Flag.START_RECEIVER) : state;
-        boolean mayLoseRelayLog = Replicas.isReceiverStarted(recipient) && !status.canRestartReceiver();
-        next = mayLoseRelayLog && state.has(server, Flag.MEMBER) ? next.with(server, Flag.UNVERIFIED) : next;
+
         return next.equals(state) ? insist(new Operation.StopReceiver(!isLossless)) : commit(next);
     }
 

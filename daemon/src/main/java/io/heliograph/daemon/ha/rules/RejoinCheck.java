@@ -66,10 +66,14 @@ public final class RejoinCheck {
         if (!errant.isEmpty()) {
             return blocker(Kind.ERRANT_TRANSACTIONS, server, ServerClauses.cannotRejoin(master, errant));
         }
-        GtidSet own = view.get(master).server().executed().of(status.id()).subtract(status.executed());
-        return own.isEmpty() || status.flavor().canReplicateOwnTransactions()
+        GtidSet own = status.ownMissingFrom(view.get(master).server());
+        return own.isEmpty()
                 ? Optional.empty()
-                : blocker(Kind.DUPLICATE_SERVER_ID, server, ServerClauses.wouldSkipOwnTransactions(own));
+                : Optional.of(new Blocker(
+                        Kind.ERRANT_TRANSACTIONS,
+                        server,
+                        server + " " + ServerClauses.wouldSkipOwnTransactions(own),
+                        Commands.rebuild(cluster.alias(), server)));
     }
 
     private static Optional<Blocker> blocker(Kind kind, HostPort server, String text) {

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Rebuild;
+import io.heliograph.command.RelayLog;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
@@ -263,7 +264,7 @@ public final class Replicas {
 
     /** Whether a server has applied its whole relay log. */
     static boolean isDrained(ProbeResult replica) {
-        return replica.server().executed().contains(replica.server().retrieved());
+        return replica.server().isDrained();
     }
 
     /** Whether a server has received all transactions of the other one, except its errant ones. */
@@ -305,8 +306,31 @@ public final class Replicas {
     }
 
     /** Whether a semi-sync replica still has every write that it acknowledged; see {@link RoleState.Flag#UNVERIFIED}. */
-    static boolean isVerified(RegisteredCluster cluster, HostPort server, ProbeResult replica) {
-        return replica.server().runId().equals(cluster.roles().of(server).runId())
+    static boolean isVerified(RegisteredCluster cluster, HostPort server, ClusterView view) {
+        RoleState.Server recorded = cluster.roles().of(server);
+        // While the master works, a periodic probe can be older than the record. The leader sets the flag then.
+        boolean mayBeOutdated = view.basis() == ClusterView.Basis.OWN_PROBES
+                && view.get(cluster.master().address()).writable();
+        return view.isReachable(server)
+                && view.get(server).server().runId().equals(recorded.runId())
+                && (mayBeOutdated
+                        || relayLogFromMaster(cluster, view.get(server)).continues(recorded.relayLog()))
                 && !cluster.roles().has(server, RoleState.Flag.UNVERIFIED);
+    }
+
+    /** Whether the semi-sync set proves that no acknowledged write is lost: each one has reached a verified member. */
+    static boolean haveEveryAcknowledgedWrite(RegisteredCluster cluster, ClusterView view) {
+        return cluster.roles().isProtected()
+                && cluster.roles().members().stream()
+                                .filter(member -> !isVerified(cluster, member, view))
+                                .count()
+                        < cluster.semiSync().requiredAcks();
+    }
+
+    /** Empty for a replica that has another source than the master. */
+    static RelayLog relayLogFromMaster(RegisteredCluster cluster, ProbeResult replica) {
+        return cluster.master().address().equals(replica.source())
+                ? replica.server().relayLog()
+                : RelayLog.EMPTY;
     }
 }

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.rules;
 
+import io.heliograph.command.RelayLog;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.RoleState.Flag;
@@ -165,11 +166,13 @@ public final class Roles {
                     : next;
         }
         if (!hasWritableMaster()) {
-            return withReceiversToRestartAfterFailover(next);
+            next = withReceiversToRestartAfterFailover(Durability.withPossibleLoss(cluster, next, view));
+            return cluster.isChangingMaster() ? next : withRelayLogs(next);
         }
         next = withFinishedPromotion(
                 cluster.policy().isAutomatic()
-                        ? next.withRunId(master, at(master).server().runId())
+                        ? Durability.withMasterProcess(
+                                cluster, next, master, at(master).server())
                         : next);
         for (HostPort server : maintainedReplicas()) {
             next = withPurgedFlag(withRejoin(next, server), server);
@@ -186,7 +189,45 @@ public final class Roles {
         for (HostPort server : maintainedReplicas()) {
             next = withThreadsToRestart(next, server);
         }
-        return semiSync.withProtection(next);
+        return withRelayLogs(semiSync.withProtection(next));
+    }
+
+    /**
+     * Records the relay log of each member. A member that has discarded the recorded one is {@link Flag#UNVERIFIED}. Before
+     * the leader itself discards a relay log, it records that no write depends on it.
+     */
+    private RoleState withRelayLogs(RoleState current) {
+        RoleState next = current;
+        boolean commitsAnyway = !current.equals(state);
+        for (HostPort server : replicas()) {
+            RelayLog recorded = state.of(server).relayLog();
+            RelayLog actual = Replicas.relayLogFromMaster(cluster, at(server));
+            boolean isMember = current.has(server, Flag.MEMBER);
+            boolean isDiscarded = isMember && state.has(server, Flag.MEMBER) && !actual.continues(recorded);
+            next = isDiscarded ? next.with(server, Flag.UNVERIFIED) : next;
+            if (!isMember || willDrainAndRestart(current, server) || isDrainedForRestart(current, server)) {
+                next = next.withRelayLog(server, RelayLog.EMPTY);
+            } else if (isDiscarded || commitsAnyway || actual.hasOutgrown(recorded)) {
+                next = next.withRelayLog(server, actual);
+            }
+        }
+        return next;
+    }
+
+    /** Whether a leader was interrupted while it restarted both threads, after the replica had applied its relay log. */
+    private boolean isDrainedForRestart(RoleState current, HostPort server) {
+        return current.has(server, Flag.START_APPLIER)
+                && !Replicas.isReceiverStarted(at(server))
+                && Replicas.isDrained(at(server));
+    }
+
+    /** Whether the leader is about to restart both threads of a replica, after that has applied its relay log. */
+    private boolean willDrainAndRestart(RoleState current, HostPort server) {
+        return hasWritableMaster()
+                && at(server).server().mustDrainForTimeouts()
+                && reconfiguration(current, server)
+                        .filter(Operation.ConfigureReplica::setsTimeouts)
+                        .isPresent();
     }
 
     /**
@@ -441,9 +482,7 @@ public final class Roles {
         Optional<Operation.ConfigureReplica> change = reconfiguration(next, server);
         if (change.isPresent()) {
             RoleState restarting = Replicas.isReceiverStarted(replica) ? next.with(server, Flag.START_RECEIVER) : next;
-            return change.get().setsTimeouts() && replica.server().mustDrainForTimeouts()
-                    ? restarting.with(server, Flag.START_APPLIER)
-                    : restarting;
+            return willDrainAndRestart(next, server) ? restarting.with(server, Flag.START_APPLIER) : restarting;
         }
         boolean isDetached = replica.source() == null || next.has(replica.source(), Flag.REPLACED);
         RoleState rest = isDetached || Replicas.isReceiverStarted(replica) || memory.hasStartedReceiver(server)
@@ -798,7 +837,7 @@ public final class Roles {
                         && memory.rejoinTime(server, now.monotonic()).compareTo(REJOIN_TIMEOUT) < 0;
     }
 
-    /** Whether a server has transactions that keep it from being a replica of the master. */
+    /** Whether a server cannot be a replica of the master: it has other transactions, or lacks some of its own. */
     private boolean hasDiverged(HostPort server) {
         ServerStatus status = at(server).server();
         ServerStatus source = at(master).server();
@@ -815,7 +854,8 @@ public final class Roles {
             // through the old master, it can have received what the master committed after this round had read it
             needed = needed.subtract(needed.of(source.id()));
         }
-        return !source.executed().contains(needed);
+        return !source.executed().contains(needed)
+                || !status.ownMissingFrom(source).isEmpty();
     }
 
     /** Errant transactions that originated on another server. The Raft log records them, because they would pass for a dead master's last writes. */

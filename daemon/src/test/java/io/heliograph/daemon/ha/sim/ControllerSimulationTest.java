@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.heliograph.testing.Seeds;
+import java.util.Map;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -21,11 +23,51 @@ class ControllerSimulationTest {
     @Tag("ha")
     @Test
     void when_faults_combine_then_all_properties_hold() throws InterruptedException {
-        int count = Seeds.histories(6, 1_000);
+        check(Profile.MIXED, Seeds.histories(6, 600));
+    }
+
+    @Tag("simulation")
+    @Tag("ha")
+    @Test
+    void when_all_servers_crash_then_all_properties_hold() throws InterruptedException {
+        check(Profile.CRASHES, Seeds.histories(3, 300));
+    }
+
+    @Tag("simulation")
+    @Tag("ha")
+    @Test
+    void when_servers_crash_without_durability_then_all_properties_hold() throws InterruptedException {
+        check(Profile.LOST_COMMITS, Seeds.histories(3, 300));
+    }
+
+    @Tag("simulation")
+    @Tag("ha")
+    @Test
+    void when_relay_logs_are_discarded_then_all_properties_hold() throws InterruptedException {
+        check(Profile.RELAY_LOGS, Seeds.histories(3, 300));
+    }
+
+    /** Also prints how many of the histories have reached each rare state. */
+    private static void check(Profile profile, int count) throws InterruptedException {
         AtomicInteger failovers = new AtomicInteger();
-        Seeds.check(
-                count, seed -> failovers.addAndGet(new RandomHistory(seed).run().checkedFailovers()));
-        assertThat(failovers.get()).as("histories that reach the check of L1").isGreaterThanOrEqualTo(count / 2);
+        Map<String, Integer> reached = new ConcurrentSkipListMap<>();
+        RareStates.all().forEach(state -> reached.put(state, 0));
+
+        try {
+            Seeds.check(count, seed -> {
+                RandomHistory history = new RandomHistory(profile, seed).run();
+                failovers.addAndGet(history.checkedFailovers());
+                history.rareStates().forEach(state -> reached.merge(state, 1, Integer::sum));
+            });
+        } finally {
+            reached.forEach(
+                    (state, times) -> System.out.printf("%s: %4d of %d histories: %s%n", profile, times, count, state));
+        }
+
+        assertThat(failovers.get())
+                .as("episodes that reach the check of L1")
+                .isGreaterThanOrEqualTo(count * profile.episodes() / 4);
+        assertThat(reached.get(profile.target)).as(profile.target).isGreaterThanOrEqualTo(count / 10);
     }
 
     /**
@@ -52,12 +94,13 @@ class ControllerSimulationTest {
         "231829, the only replica passes for a second address of the master"
     })
     void when_a_history_has_revealed_a_defect_then_it_holds_all_properties(long seed, String defect) {
-        assertThatCode(new RandomHistory(seed)::run).as(defect).doesNotThrowAnyException();
+        assertThatCode(new RandomHistory(Profile.MIXED, seed)::run).as(defect).doesNotThrowAnyException();
     }
 
     @Test
     void when_a_seed_is_repeated_then_so_is_its_history() {
-        assertThat(new RandomHistory(3).run().simulation().trace())
-                .isEqualTo(new RandomHistory(3).run().simulation().trace());
+        assertThat(new RandomHistory(Profile.MIXED, 3).run().simulation().trace())
+                .isEqualTo(
+                        new RandomHistory(Profile.MIXED, 3).run().simulation().trace());
     }
 }

@@ -323,13 +323,14 @@ class FailoverScenarioTest extends Scenario {
     }
 
     @Test
-    void when_a_restarted_replica_may_have_lost_a_write_then_a_manual_failover_reports_a_possible_loss() {
+    void when_a_restarted_replica_may_have_lost_a_write_then_only_a_forced_failover_proceeds() {
         start(Setup.semiSync(MARIADB, 3));
         db1.kill();
         last.restart(false);
         sim.run(3_000);
 
-        heliograph("failover orders");
+        assertThat(sim.operator.run("heliograph failover orders")).isFalse();
+        heliograph("failover orders --force");
 
         expectFailover();
         assertThat(steps(Step.Type.DATA_LOSS)).containsPattern("at most \\d s of writes are lost");

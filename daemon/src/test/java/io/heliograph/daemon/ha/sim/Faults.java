@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Everything that can happen to servers, nodes and the network, and everything that an operator may do meanwhile. */
@@ -24,6 +25,11 @@ final class Faults {
         POWER_OFF_SERVER(6, true),
         FREEZE_SERVER(6, true),
         RESTART_SERVER(8, false),
+        CRASH_ALL_SERVERS(3, false),
+        CRASH_WITHOUT_DURABILITY(2, false),
+        RESTART_THREADS_IN_TURN(2, false),
+        DISCARD_RELAY_LOG(2, false),
+        TOUCH_REPLICAS_AS_MASTER_DIES(2, false),
         OUT_OF_CONNECTIONS(4, false),
         FULL_DISK(3, true),
         ERRANT_TRANSACTION(3, false),
@@ -103,10 +109,10 @@ final class Faults {
     private boolean isNodeLost;
 
     /** Each history leaves out a third of the kinds, so that the others meet more often. */
-    Faults(Simulation sim, SplittableRandom random) {
+    Faults(Simulation sim, Profile profile, SplittableRandom random) {
         this.sim = sim;
         this.random = random;
-        for (Kind kind : Kind.values()) {
+        for (Kind kind : profile.faults) {
             if (kind == Kind.KILL_SERVER || random.nextInt(3) > 0) {
                 deck.addAll(Collections.nCopies(kind.weight, kind));
             }
@@ -132,7 +138,7 @@ final class Faults {
         injectAnywhere(any(OF_NODES));
     }
 
-    private void injectAnywhere(Kind kind) {
+    void injectAnywhere(Kind kind) {
         SimServer server = random.nextInt(5) < 2 ? sim.master() : any(sim.servers.all());
         SimNode node = random.nextBoolean() && sim.log.leader() != null ? sim.leader() : any(sim.nodes);
         long millis = DURATIONS[random.nextInt(DURATIONS.length)];
@@ -216,6 +222,11 @@ final class Faults {
             case POWER_OFF_SERVER -> now(server::powerOff, () -> start(server));
             case FREEZE_SERVER -> now(server::freeze, server::thaw);
             case RESTART_SERVER -> once(() -> server.restart(random.nextBoolean()));
+            case CRASH_ALL_SERVERS -> crash(sim.servers.all());
+            case CRASH_WITHOUT_DURABILITY -> crashWithoutDurability();
+            case RESTART_THREADS_IN_TURN -> once(() -> restartThreadsInTurn(server));
+            case DISCARD_RELAY_LOG -> once(() -> discardRelayLog(server));
+            case TOUCH_REPLICAS_AS_MASTER_DIES -> touchReplicasAsMasterDies();
             case OUT_OF_CONNECTIONS -> now(() -> exhaust(server), () -> server.setOutOfConnections(false));
             case FULL_DISK -> toggle(server::setDiskFull);
             case ERRANT_TRANSACTION -> once(() -> writeErrant(server));
@@ -289,6 +300,79 @@ final class Faults {
         if (!server.isRunning() && server.state() != SimServer.State.FROZEN) {
             server.restart(random.nextBoolean());
         }
+    }
+
+    /** The servers crash at the same moment. They return in any order, within three seconds of each other. */
+    private Runnable crash(List<SimServer> victims) {
+        victims.forEach(random.nextBoolean() ? SimServer::kill : SimServer::powerOff);
+        return () -> victims.forEach(each -> sim.after(random.nextLong(3_000), () -> start(each)));
+    }
+
+    /** The operator gives up durability, and the master or all servers crash. The settings last until {@link #endAll}. */
+    private Runnable crashWithoutDurability() {
+        boolean truncates = sim.master().isMariaDb() && random.nextBoolean();
+        List<SimServer> victims = random.nextBoolean() ? sim.servers.all() : List.of(sim.master());
+        sim.trace(victims + (truncates ? " will truncate at recovery" : " no longer flush commits"));
+        victims.forEach(each -> {
+            each.setTruncatesAtRecovery(truncates);
+            each.flushesCommits = truncates;
+        });
+        lasting.add(() -> victims.forEach(each -> {
+            each.setTruncatesAtRecovery(false);
+            each.flushesCommits = true;
+        }));
+        return later(Safety.NOTICE_MILLIS, () -> crash(victims));
+    }
+
+    /** Injects a fault after a delay, unless it has been ended by then. */
+    private Runnable later(long millis, Supplier<Runnable> fault) {
+        Runnable[] end = {null};
+        sim.after(millis, () -> end[0] = end[0] == null ? fault.get() : end[0]);
+        return () -> {
+            end[0] = end[0] == null ? NOTHING : end[0];
+            end[0].run();
+        };
+    }
+
+    static void restartThreadsInTurn(SimServer server) {
+        if (server.isRunning() && server.isReplicating()) {
+            server.stopReceiver();
+            server.startReceiver();
+            server.stopApplier();
+            server.startApplier();
+        }
+    }
+
+    private void discardRelayLog(SimServer server) {
+        if (server.isRunning() && server.isReplicating()) {
+            sim.trace(server + " discards its relay log");
+            server.changeSourceOption();
+        }
+    }
+
+    /** The replicas lag, and the master dies. Just before or after that, the operator stops or restarts their threads. */
+    private Runnable touchReplicasAsMasterDies() {
+        SimServer master = sim.master();
+        long deathMillis = 1_500;
+        List<Runnable> ends = new ArrayList<>(List.of(later(deathMillis, () -> crash(List.of(master)))));
+        List<Kind> touches = random.nextBoolean()
+                ? List.of(Kind.DISCARD_RELAY_LOG)
+                : List.of(Kind.DISCARD_RELAY_LOG, Kind.STOP_REPLICATION, Kind.RESTART_THREADS_IN_TURN);
+        for (SimServer each : sim.servers.all()) {
+            Kind touch = any(touches);
+            if (each != master) {
+                each.setReceiveLag(any(List.of(0L, 200L, 1_000L)));
+                each.setApplierBlocked(true);
+                sim.after(deathMillis + 1_000, () -> {
+                    each.setReceiveLag(0);
+                    each.setApplierBlocked(false);
+                });
+                ends.add(later(
+                        deathMillis + random.nextLong(-500, 1_000), () -> inject(touch, each, sim.nodes.get(0), 0)));
+            }
+        }
+        // the master stays down for long enough to be replaced
+        return () -> sim.after(6_000, () -> ends.forEach(Runnable::run));
     }
 
     /** In half of the cases the replicas lose their connections, too, and cannot open new ones. */

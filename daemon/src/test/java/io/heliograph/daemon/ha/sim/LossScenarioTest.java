@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
@@ -190,6 +191,18 @@ class LossScenarioTest extends Scenario {
         assertThat(last.missingOn(master)).hasSize(1);
     }
 
+    /** The leader does not resume a master that has lost a transaction. The operator does it by hand. */
+    private void resumeByHand(SimServer master) {
+        sim.expectAlways("no server is writable", 15_000, () -> sim.writable().isEmpty());
+        sim.operator.pause(null, 5_000);
+        heliograph("abort orders");
+        sim.operator.run(Commands.makeWritable(master.address()));
+        heliograph("publish orders " + master.address());
+        heliograph("acknowledge orders");
+        sim.servers.all().stream().filter(SimServer::isRunning).forEach(SimServer::startReplication);
+        sim.run(5_000);
+    }
+
     private void expectLastToBeSuspectOnItsReturn() {
         last.restart(true);
         sim.applications.isIdle = false;
@@ -214,7 +227,7 @@ class LossScenarioTest extends Scenario {
         if (doesLeaderChange) {
             sim.log.elect(sim.nodes.get(1));
         }
-        sim.expect("db1 stays the master", 30_000, db1::isWritable);
+        resumeByHand(db1);
 
         expectLastToBeSuspectOnItsReturn();
         assertThat(ready().candidates()).containsExactly(db2.address());
@@ -240,7 +253,7 @@ class LossScenarioTest extends Scenario {
             case "maintenance" -> sim.operator.pause(last, 20_000);
             default -> heliograph("abort orders");
         }
-        sim.expect("db2 stays the master", 60_000, db2::isWritable);
+        resumeByHand(db2);
         sim.run(20_000); // until the maintenance has ended, because it hides conditions
 
         expectLastToBeSuspectOnItsReturn();
@@ -256,6 +269,7 @@ class LossScenarioTest extends Scenario {
         last.kill();
         sim.expect("the log knows the holder", 10_000, () -> has(last, Flag.AHEAD_OF_MASTER));
         byte[] early = sim.log.backup();
+        resumeByHand(db1);
         sim.expect("db1 reuses the GTID", 30_000, () -> has(last, Flag.MAY_HAVE_DIVERGED));
         db1.write();
 

@@ -8,16 +8,15 @@ import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
 /**
- * One random history: a cluster, and two episodes. In each, faults overlap; then most of them end, and the cluster must recover, and must
+ * One random history: a cluster, and the episodes of its {@link Profile}. In each, faults overlap; then most of them end, and the cluster must recover, and must
  * survive the failure of its master if it says so; then all of them end, and it must converge. Last, only the nodes have faults.
  */
 final class RandomHistory {
-
-    private static final int EPISODES = 2;
 
     /** Time for every node to probe every server, and for the leader to act on that. */
     private static final long STEADY_MILLIS = 12_000;
@@ -27,6 +26,8 @@ final class RandomHistory {
 
     private static final long REBUILDS_OFFSET = 2_000_003;
 
+    private final Profile profile;
+    private final RareStates rareStates;
     private final SplittableRandom random;
     private final SplittableRandom rebuilds;
     private final Simulation sim;
@@ -34,7 +35,8 @@ final class RandomHistory {
     private final Liveness liveness;
     private int checkedFailovers;
 
-    RandomHistory(long seed) {
+    RandomHistory(Profile profile, long seed) {
+        this.profile = profile;
         random = new SplittableRandom(seed).split();
         Setup setup = withSettings(addHooks(setup(), seed), new SplittableRandom(seed + SETTINGS_OFFSET));
         setup.hasDeclaredNodes = seed % 4 != 0;
@@ -53,13 +55,18 @@ final class RandomHistory {
         setup.isAutoRebuild = setup.canRebuild && setup.requiredAcks > 0 && rebuilds.nextInt(4) > 0;
         sim = new Simulation(seed, setup);
         sim.rebuilds.copyMillis = List.of(500, 3_000, 12_000).get(rebuilds.nextInt(3));
-        faults = new Faults(sim, random.split());
+        faults = new Faults(sim, profile, random.split());
+        rareStates = new RareStates(sim);
         liveness = new Liveness(sim);
         sim.every(Warnings.CHECK_MILLIS, new Warnings(sim)::check);
     }
 
     Simulation simulation() {
         return sim;
+    }
+
+    Set<String> rareStates() {
+        return rareStates.reached();
     }
 
     /** How often L1 was checked. */
@@ -73,7 +80,7 @@ final class RandomHistory {
 
     private Setup setup() {
         boolean isMariaDb = random.nextBoolean();
-        boolean isSemiSync = random.nextBoolean();
+        boolean isSemiSync = random.nextBoolean() || (profile.isFocused() && !oneIn(3));
         int count = List.of(isSemiSync ? 3 : 2, 3, 3, 4, 4, 5).get(random.nextInt(6));
         String version = isMariaDb ? SimServer.MARIADB : SimServer.MYSQL;
         Setup setup = isSemiSync ? Setup.semiSync(version, count) : Setup.asynchronous(version, count);
@@ -91,9 +98,9 @@ final class RandomHistory {
         if (oneIn(6)) {
             setup.version(2, isMariaDb ? SimServer.NEWER_MARIADB : SimServer.NEWER_MYSQL);
         }
-        setup.isAutomatic = !oneIn(10);
+        setup.isAutomatic = !oneIn(10) || profile.isFocused();
         setup.hasEvents = oneIn(4);
-        setup.truncatesOnRestart = oneIn(2);
+
         setup.blankAfter = oneIn(6) ? Duration.ofSeconds(3) : Duration.ZERO;
         int fence = oneIn(3) ? random.nextInt(4) : 0;
         return fence == 0 ? setup : setup.hook(Hook.FENCE, SimHooks.Behaviour.values()[fence - 1]);
@@ -126,9 +133,9 @@ final class RandomHistory {
 
     RandomHistory run() {
         sim.run(oneIn(8) ? 500 : 6_000);
-        for (int episode = 0; episode < EPISODES; episode++) {
+        for (int episode = 0; episode < profile.episodes(); episode++) {
             faults.backUp();
-            if (sim.seed % 8 == 5) {
+            if (sim.seed % 8 == 5 && !profile.isFocused()) {
                 faults.duplicateId();
             }
             injectFaults();
@@ -152,7 +159,10 @@ final class RandomHistory {
             liveness.checkConvergence();
             sim.operator.mustTidy = false;
         }
-        checkNoHarm();
+        sim.safety.checkEqualData();
+        if (!profile.isFocused()) {
+            checkNoHarm();
+        }
         sim.safety.checkFinalMaster();
         return this;
     }
@@ -200,9 +210,15 @@ final class RandomHistory {
                 });
             }
         };
-        for (int count = 2 + random.nextInt(9); count > 0; count--) {
+        int total = profile.isFocused() ? 1 + random.nextInt(4) : 2 + random.nextInt(9);
+        int focusAt = profile.isFocused() ? random.nextInt(total) : -1;
+        for (int count = 0; count < total; count++) {
             startOrAbortRebuild();
-            faults.injectAny();
+            if (count == focusAt) {
+                faults.injectAnywhere(profile.focus);
+            } else {
+                faults.injectAny();
+            }
             sim.run(oneIn(3) ? random.nextLong(300) : random.nextLong(7_000));
         }
         sim.effectListener = (node, effect) -> {};

@@ -166,11 +166,10 @@ class RolesScenarioTest extends Scenario {
 
     @Test
     void when_a_mariadb_master_truncates_transactions_in_the_cooldown_then_a_replica_takes_over_without_loss() {
-        Setup setup = Setup.semiSync(MARIADB, 3);
-        setup.truncatesOnRestart = true;
-        failOver(setup);
+        failOver(Setup.semiSync(MARIADB, 3));
         db1.restart(true);
         expectProtectionBy(db1);
+        db2.setTruncatesAtRecovery(true);
         sim.run(4_000);
         db2.write();
         last.replicate();
@@ -636,7 +635,7 @@ class RolesScenarioTest extends Scenario {
         sim.run(1_000);
 
         assertThat(sim.operator.run("heliograph rejoin orders db1:3306")).isFalse();
-        assertThat(sim.operator.refusal).extracting(Blocker::kind).containsExactly(Blocker.Kind.DUPLICATE_SERVER_ID);
+        assertThat(sim.operator.refusal).extracting(Blocker::kind).containsExactly(Blocker.Kind.ERRANT_TRANSACTIONS);
     }
 
     @Test

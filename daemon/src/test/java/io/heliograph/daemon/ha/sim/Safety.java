@@ -550,6 +550,22 @@ final class Safety {
         term = sim.log.term();
     }
 
+    /**
+     * Once the cluster has converged, every server has the master's data, and nothing else. This compares transactions,
+     * not GTIDs. A delayed replica has some of them only in its relay log.
+     */
+    void checkEqualData() {
+        SimServer master = sim.master();
+        List<SimServer.Transaction> written = master.transactions();
+        sim.run(1_000);
+        for (SimServer each : hasReusedGtids ? List.<SimServer>of() : sim.servers.all()) {
+            sim.check(!each.hasMoreThan(master), "S2: " + each + " has data that the master lacks");
+            sim.check(
+                    written.stream().allMatch(each.isDelayed() ? each::hasReceived : each::has),
+                    "S2: " + each + " lacks data of the master");
+        }
+    }
+
     /** At the end of a history, the published master has every write that no exemption covers. */
     void checkFinalMaster() {
         sim.check(

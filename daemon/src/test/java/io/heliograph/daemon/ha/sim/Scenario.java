@@ -40,6 +40,18 @@ abstract class Scenario {
         sim.run(4_000);
     }
 
+    /** Returns when {@code db2} has replaced {@code db1}, which stays dead, and the cluster is ready for the next failover. */
+    void startWithDb2AsMaster(Setup setup) {
+        start(setup);
+        sim.operator.prefer(db2);
+        db1.kill();
+        expectMaster(db2);
+        expectCompletion();
+        expectProtection(20_000);
+        heliograph("acknowledge orders");
+        sim.run(4_000);
+    }
+
     /** Runs {@code heliograph COMMAND}, which must be accepted. */
     void heliograph(String command) {
         boolean isAccepted = sim.operator.run("heliograph " + command);

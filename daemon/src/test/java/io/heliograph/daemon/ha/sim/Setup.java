@@ -54,7 +54,6 @@ final class Setup {
     /** Whether each node knows its data centre. */
     boolean hasDeclaredNodes = true;
 
-    boolean truncatesOnRestart;
     Duration replicaInterval = Duration.ofSeconds(1);
     Duration blankAfter = Duration.ZERO;
     /** Which nodes have the hooks in their configuration. */
@@ -222,8 +221,7 @@ final class Setup {
                 + ", strict " + isStrict + ", rebuild " + canRebuild
                 + ", auto-rebuild " + isAutoRebuild + ", limit " + limit.count()
                 + ", shows heartbeats " + showsHeartbeats + ", defaults " + hasDefaults + ", events " + hasEvents
-                + ", truncates "
-                + truncatesOnRestart + ", blank after " + blankAfter
+                + ", blank after " + blankAfter
                 + ", declared nodes " + hasDeclaredNodes + ", virtual address " + hasVirtualAddress + ", unmonitored "
                 + unmonitored
                 + ", hooks " + hooks + ", ACK timeout " + ackTimeoutMillis + " ms, " + timing;

@@ -551,6 +551,7 @@ final class SimOperator {
         } else if (sim.erasures.isDueAutomatically(server)) {
             return false;
         } else if (server.hasMoreThan(master)
+                || server.lacksOwnTransactionsOf(master)
                 || isShownToNeedPurged(server)
                 || isShownToBeEmpty(server)
                 || hasFailedOnPurged
@@ -602,9 +603,6 @@ final class SimOperator {
         String rejoin = "heliograph rejoin " + ALIAS + " " + server.address();
         if (!run(rejoin) && refusal.stream().anyMatch(blocker -> run(blocker.command()))) {
             run(rejoin);
-        } else if (refusal.stream().anyMatch(blocker -> blocker.message().contains("give it a new server_id"))) {
-            sim.trace("the operator gives " + server + " a new id");
-            server.restartWithId(sim.servers.nextId());
         }
         return true;
     }

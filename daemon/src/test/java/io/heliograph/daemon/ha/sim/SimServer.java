@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It also stands for a PostgreSQL server, which Heliograph only probes. Each transaction then counts as one byte of WAL.
  *
+ * <p>{@code CrashContract} and {@code RecoveryOptionContract} compare its behaviour after {@link #kill} with real
+ * servers. That of {@link #powerOff} is taken from the manuals.
+ *
  * <p>Not modelled: SQL text, denied statements, replication filters, several MariaDB domains, and partial transactions.
  * Replicas with the same id do not close each other's connections.
  */
@@ -42,6 +45,10 @@ public final class SimServer {
     private static final long BLOCKED_WRITES_MILLIS = 5_000;
 
     private static final String EQUAL_IDS_ERROR = "Fatal error 1593: master and slave have equal server ids";
+
+    /** InnoDB flushes its redo log at least this often ({@code innodb_flush_log_at_timeout}). */
+    private static final long FLUSH_INTERVAL_MILLIS = 1_000;
+
     private static final long FIRST_RUN = 1_700_000_000;
     private static final long DEFAULT_CONNECT_RETRY_MILLIS = 60_000;
 
@@ -90,6 +97,14 @@ public final class SimServer {
         REPLICA_SIDE_DISABLED
     }
 
+    /**
+     * A file of the relay log. Each connection to the source begins one. Positions count transactions instead of bytes.
+     *
+     * @param queuedBefore how many transactions the earlier files have
+     * @param sourcePosition where it begins in the source's binary log
+     */
+    private record RelayFile(int queuedBefore, long sourcePosition) {}
+
     /** A transaction that is in the binary log, and waits for semi-sync ACKs (AFTER_SYNC). */
     private static final class Commit {
         final Transaction transaction;
@@ -115,6 +130,13 @@ public final class SimServer {
     // on disk
     private final List<Transaction> binlog = new ArrayList<>();
     private final BitSet data = new BitSet();
+
+    /** When each of the last transactions of the binary log was written, if that was in the last flush interval. */
+    private final Deque<Long> recentWrites = new ArrayDeque<>();
+
+    /** How many transactions at the end of the binary log the storage engine had not committed durably at the crash. */
+    private int preparedAtCrash;
+
     private final long[] logged = new long[SimServers.MAX_IDS];
     private final long[] committed = new long[SimServers.MAX_IDS];
     private final long[] purged = new long[SimServers.MAX_IDS];
@@ -133,6 +155,10 @@ public final class SimServer {
 
     private final Deque<Transaction> relayLog = new ArrayDeque<>();
     private final long[] retrieved = new long[SimServers.MAX_IDS];
+    private final long[] beforeRetrieved = new long[SimServers.MAX_IDS];
+    private final List<RelayFile> relayFiles = new ArrayList<>(List.of(new RelayFile(0, 0)));
+    private int queued;
+    private int applierFile;
     private final Map<String, EventState> events = new TreeMap<>();
     private @Nullable Transaction lastApplied;
     private @Nullable Transaction lastReceived;
@@ -198,6 +224,7 @@ public final class SimServer {
     private long lastHeard;
     private long nextConnect;
     private int attempts;
+    private int threadStarts;
     private String receiverError = "";
     private String applierError = "";
 
@@ -214,9 +241,17 @@ public final class SimServer {
     private boolean isApplierBlocked;
     private boolean isApplierBroken;
     private boolean hasLongStatement;
-    private boolean truncatesOnRestart;
+
     private long receiveLagMillis;
     private long lastReceivedAt;
+    private long discardedAt;
+
+    /** How many transactions it has lost from its binary log in crashes. */
+    int lostCommits;
+
+    /** How many transactions it has discarded with its relay log while its source was down. */
+    int discardedWithoutSource;
+
     private String committingClient = "";
 
     private @Nullable Map<String, String> settings;
@@ -305,8 +340,16 @@ public final class SimServer {
 
     private void log(Transaction transaction) {
         binlog.add(transaction);
+        forgetFlushedWrites();
+        recentWrites.add(servers.now());
         data.set(transaction.id());
         logged[transaction.origin()] = transaction.number();
+    }
+
+    private void forgetFlushedWrites() {
+        while (!recentWrites.isEmpty() && servers.now() - recentWrites.element() >= FLUSH_INTERVAL_MILLIS) {
+            recentWrites.remove();
+        }
     }
 
     void completeCommits() {
@@ -388,13 +431,23 @@ public final class SimServer {
     // ---- replication
 
     void replicate() {
+        replicateOnly(Integer.MAX_VALUE);
+    }
+
+    /** @param limit the receiver stops reading when the relay log has this many transactions */
+    void replicateOnly(int limit) {
         if (isRunning() && source != null) {
-            receive(source);
+            receive(source, limit);
             apply();
+            while (isApplying
+                    && applierFile + 1 < relayFiles.size()
+                    && relayFiles.get(applierFile + 1).queuedBefore() <= queued - relayLog.size()) {
+                applierFile++;
+            }
         }
     }
 
-    private void receive(SimServer from) {
+    private void receive(SimServer from, int limit) {
         long now = servers.now();
         boolean hasRoute = servers.isConnected(this, from);
         if (receiver == Receiver.CONNECTED) {
@@ -415,7 +468,7 @@ public final class SimServer {
         if (receiver == Receiver.CONNECTED) {
             lastHeard = now;
             timeline = from.timeline;
-            readBinlog(from);
+            readBinlog(from, limit);
             // a source sends heartbeats only while it has no event to send, and they do not overtake one
             if (sourcePosition == from.binlog.size()
                     && heartbeatSeconds > 0
@@ -478,6 +531,7 @@ public final class SimServer {
         receiverError = "";
         attempts = 0;
         sourceRun = from.run;
+        relayFiles.add(new RelayFile(queued, binlog.size() + relayLog.size()));
         sourcePosition = 0;
         acknowledgedPosition = 0;
     }
@@ -503,6 +557,7 @@ public final class SimServer {
 
     /** {@code flush binary logs}, and {@code purge binary logs} up to the new one. */
     void purgeBinaryLogs() {
+        recentWrites.clear();
         System.arraycopy(logged, 0, purged, 0, logged.length);
         purgedAt = servers.now();
     }
@@ -541,14 +596,18 @@ public final class SimServer {
                 : from.logged[from.idIndex] < logged[from.idIndex];
     }
 
-    private void readBinlog(SimServer from) {
-        while (sourcePosition < from.binlog.size() && !isDiskFull()) {
+    private void readBinlog(SimServer from, int limit) {
+        while (relayLog.size() < limit && sourcePosition < from.binlog.size() && !isDiskFull()) {
             Transaction next = from.binlog.get(sourcePosition);
             if (next.number() > Math.max(logged[next.origin()], retrieved[next.origin()])) {
-                if (next.time() + receiveLagMillis > servers.now()) {
+                if (Math.max(next.time(), discardedAt) + receiveLagMillis > servers.now()) {
                     break;
                 }
                 relayLog.add(next);
+                queued++;
+                if (retrieved[next.origin()] == 0) {
+                    beforeRetrieved[next.origin()] = next.number() - 1;
+                }
                 retrieved[next.origin()] = next.number();
                 lastReceived = next;
                 lastReceivedAt = servers.now();
@@ -578,6 +637,9 @@ public final class SimServer {
                 applierError = "Duplicate entry '1' for key 'PRIMARY'";
             } else if (next.time() + delayMillis > servers.now()) {
                 return;
+            } else if (next.origin() == idIndex && !isPostgres) {
+                // a replica skips the transactions of its own id without an error
+                lastApplied = relayLog.remove();
             } else {
                 log(relayLog.remove());
                 committed[next.origin()] = next.number();
@@ -587,8 +649,15 @@ public final class SimServer {
     }
 
     private void discardRelayLog() {
+        discardedWithoutSource += source != null && !source.isRunning() ? relayLog.size() : 0;
+        discardedAt = relayLog.isEmpty() ? discardedAt : servers.now();
         relayLog.clear();
         Arrays.fill(retrieved, 0);
+        Arrays.fill(beforeRetrieved, 0);
+        relayFiles.clear();
+        relayFiles.add(new RelayFile(0, binlog.size()));
+        queued = 0;
+        applierFile = 0;
         lastReceived = lastApplied;
     }
 
@@ -637,6 +706,10 @@ public final class SimServer {
     /** Whether its binary log or its relay log has a transaction that the other server lacks. */
     boolean hasMoreThan(SimServer other) {
         return !missingOn(other).isEmpty() || !relayLog.stream().allMatch(other::has);
+    }
+
+    boolean lacksOwnTransactionsOf(SimServer other) {
+        return !hasTwin() && other.missingOn(this).stream().anyMatch(each -> each.origin() == idIndex);
     }
 
     boolean hasFailedOnEqualIds() {
@@ -696,7 +769,7 @@ public final class SimServer {
     }
 
     /** Its transactions, oldest first. */
-    List<Transaction> transactions() {
+    public List<Transaction> transactions() {
         return List.copyOf(binlog);
     }
 
@@ -737,6 +810,8 @@ public final class SimServer {
         Arrays.fill(logged, 0);
         Arrays.fill(purged, 0);
         backup.binlog().forEach(this::log);
+        recentWrites.clear();
+        preparedAtCrash = 0;
         System.arraycopy(logged, 0, committed, 0, logged.length);
         lastApplied = binlog.isEmpty() ? null : binlog.get(binlog.size() - 1);
         source = null;
@@ -911,6 +986,7 @@ public final class SimServer {
 
     /** With GTIDs, MariaDB discards its relay log when a thread starts while both are stopped. */
     private void beforeThreadStarts() {
+        threadStarts++;
         if (isMariaDb && receiver == Receiver.STOPPED && !isApplying) {
             discardRelayLog();
         }
@@ -937,6 +1013,13 @@ public final class SimServer {
         sourcePosition = 0;
         receiverError = "";
         applierError = "";
+    }
+
+    /** Stops both threads, changes an option of the source, and starts them. Both products discard the relay log. */
+    public void changeSourceOption() {
+        stopReplication();
+        discardRelayLog();
+        startReplication();
     }
 
     // ---- scheduled events
@@ -987,11 +1070,48 @@ public final class SimServer {
         stop(State.KILLED);
     }
 
+    /**
+     * Cuts the power, so that what the operating system has not flushed is lost. That includes the relay log, and the
+     * last commits unless it {@link #flushesCommits}. See the MySQL manual on {@code sync_relay_log}, {@code sync_binlog}
+     * and {@code innodb_flush_log_at_trx_commit}, and the MariaDB manual, "Binlog Group Commit and
+     * innodb_flush_log_at_trx_commit". The model loses the same second of both logs; real losses can differ.
+     */
     public void powerOff() {
         stop(State.POWERED_OFF);
+        if (!flushesCommits) {
+            truncate(recentWrites.size());
+        }
+        if (!isPostgres) {
+            discardRelayLog();
+        }
+    }
+
+    /** Removes transactions from the end of the binary log, and from the data. */
+    private void truncate(int count) {
+        if (count == 0) {
+            return;
+        }
+        List<Transaction> lost = binlog.subList(binlog.size() - count, binlog.size());
+        lost.forEach(each -> data.clear(each.id()));
+        lost.clear();
+        lostCommits += count;
+        waiting.clear();
+        recentWrites.clear();
+        preparedAtCrash = 0;
+        Arrays.fill(logged, 0);
+        binlog.forEach(each -> logged[each.origin()] = each.number());
+        System.arraycopy(logged, 0, committed, 0, logged.length);
+        if (lastApplied != null && !has(lastApplied)) {
+            lastApplied = binlog.isEmpty() ? null : binlog.get(binlog.size() - 1);
+        }
     }
 
     private void stop(State next) {
+        forgetFlushedWrites();
+        if (isRunning() || state == State.FROZEN) {
+            // the engine does not flush a commit itself: the next transaction's prepare does, or else the timer
+            preparedAtCrash = Math.max(waiting.size(), recentWrites.isEmpty() ? 0 : 1);
+        }
         state = next;
         isWritable = false;
         lock();
@@ -1010,13 +1130,8 @@ public final class SimServer {
         if (hasPartialFiles) {
             return;
         }
-        if (isMariaDb && truncatesOnRestart) {
-            for (Commit commit : waiting) {
-                binlog.remove(commit.transaction);
-                data.clear(commit.transaction.id());
-            }
-            logged[idIndex] = committed[idIndex];
-        }
+        truncate(isMariaDb && truncatesAtRecovery ? preparedAtCrash : 0);
+        recentWrites.clear();
         committed[idIndex] = logged[idIndex];
         waiting.clear();
         if (isMariaDb || !keepsRelayLog) {
@@ -1063,6 +1178,8 @@ public final class SimServer {
 
     /** MySQL's {@code reset master}: it keeps its data, and forgets its GTIDs. */
     void resetGtids() {
+        recentWrites.clear();
+        preparedAtCrash = 0;
         binlog.clear();
         Arrays.fill(logged, 0);
         Arrays.fill(committed, 0);
@@ -1079,9 +1196,9 @@ public final class SimServer {
         outsideSourceId = id;
     }
 
-    /** MariaDB's {@code init_rpl_role = SLAVE}: a restart removes the transactions that were waiting for an ACK. */
-    public void setTruncatesOnRestart(boolean isEnabled) {
-        truncatesOnRestart = isEnabled;
+    /** MariaDB's {@code init_rpl_role = SLAVE}: crash recovery removes the last commits, even acknowledged ones. */
+    public void setTruncatesAtRecovery(boolean isEnabled) {
+        truncatesAtRecovery = isEnabled;
     }
 
     /** Changes only what a check of the privileges finds. */
@@ -1273,7 +1390,7 @@ public final class SimServer {
                 receiver != Receiver.STOPPED,
                 isApplying,
                 isApplying && (isConnected || (!isMariaDb && !relayLog.isEmpty())) ? lag : -1,
-                isMariaDb ? gtids(lastReceived) : gtids(retrieved),
+                isMariaDb ? gtids(lastReceived) : gtids(retrieved).subtract(gtids(beforeRetrieved)),
                 isConnected ? applierError : receiverError);
     }
 
@@ -1353,6 +1470,14 @@ public final class SimServer {
         Map<String, String> all = new HashMap<>(settings);
         all.put(ServerStatus.BINLOG_WRITES, Integer.toString(binlog.size() - loggedAtStart));
         connectionLimit.addTo(all);
+        if (source != null && isMariaDb) {
+            RelayFile file = relayFiles.get(applierFile);
+            int position = queued - relayLog.size() - file.queuedBefore();
+            all.put(ServerStatus.RELAY_LOG_FILE, "relay." + (applierFile + 1));
+            all.put(ServerStatus.RELAY_LOG_POSITION, Integer.toString(position));
+            all.put(ServerStatus.APPLIED_SOURCE_POSITION, Long.toString(file.sourcePosition() + position));
+            all.put("com_start_slave", Integer.toString(threadStarts));
+        }
         all.put("sync_binlog", flushesCommits ? "1" : "0");
         all.put("innodb_flush_log_at_trx_commit", flushesCommits ? "1" : "2");
         if (isMariaDb) {

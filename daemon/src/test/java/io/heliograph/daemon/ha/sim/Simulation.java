@@ -87,6 +87,9 @@ final class Simulation {
     /** Sees each effect after the environment has begun to carry it out. */
     BiConsumer<SimNode, Effect> effectListener = (node, effect) -> {};
 
+    /** Runs after each command that has changed the cluster. */
+    Runnable commitListener = () -> {};
+
     /** When the last statement that a fault has delayed, or whose response it has dropped, ends or times out. */
     long interferenceEndsAt;
 
@@ -123,8 +126,7 @@ final class Simulation {
 
     private void startServers() {
         for (String version : setup.versions) {
-            servers.add(new HostPort("db" + (servers.all().size() + 1), 3306), version)
-                    .setTruncatesOnRestart(setup.truncatesOnRestart);
+            servers.add(new HostPort("db" + (servers.all().size() + 1), 3306), version);
         }
         servers.setNetwork((one, other) -> network.isConnected(Network.host(one), Network.host(other)));
         servers.all().forEach(each -> each.showsHeartbeats = setup.showsHeartbeats);
@@ -300,6 +302,7 @@ final class Simulation {
             safety.onCommit(proposer, command, before);
             hooks.onCommit(command);
             erasures.onCommit(command, before);
+            commitListener.run();
         }
     }
 

@@ -1,0 +1,165 @@
+package io.heliograph.daemon.ha.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.model.Blocker;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** When a restarted master may resume. Each scenario begins after a failover, with {@code db1} still dead. */
+class DurabilityScenarioTest extends Scenario {
+    private List<SimServer> survivors;
+
+    private void startAfterFailover(Setup setup) {
+        startWithDb2AsMaster(setup);
+        survivors = List.of(db2, sim.db(3), last);
+    }
+
+    private void stopFlushing(SimServer master) {
+        master.flushesCommits = false;
+        sim.expect("the log knows it", 3_000, () -> has(master, Flag.NOT_DURABLE));
+    }
+
+    private void expectNoWrites() {
+        sim.expectAlways("no server is writable", 20_000, () -> sim.writable().isEmpty());
+    }
+
+    private void expectForcedFailoverWithUnknownLoss() {
+        heliograph("failover orders --force");
+        sim.expect("a replica takes over", 20_000, () -> sim.master() != db2 && liveness.isServed());
+        assertThat(sim.safety.lostWrites()).isPositive();
+        assertThat(steps(Step.Type.DATA_LOSS)).contains("unknown");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_durable_servers_lose_power_with_the_nodes_then_the_master_resumes_although_a_member_stays_down(
+            String version) {
+        startAfterFailover(Setup.semiSync(version, 4));
+        survivors.forEach(each -> each.setApplierBlocked(true));
+        sim.run(1_000);
+
+        survivors.forEach(SimServer::powerOff);
+        sim.nodes.forEach(SimNode::restart);
+        last.restart(true);
+        expectNoWrites();
+        db2.restart(true);
+
+        expectMaster(db2);
+        assertThat(sim.safety.lostWrites()).isZero();
+        assertThat(stepTypes()).doesNotContain(Step.Type.DATA_LOSS);
+    }
+
+    @Test
+    void when_all_servers_truncate_at_recovery_then_the_master_does_not_resume_even_after_the_option_is_removed() {
+        startAfterFailover(Setup.semiSync(MARIADB, 4));
+        sim.expect("every commit is acknowledged", 1_000, () -> db2.waitingCommits() == 0);
+
+        survivors.forEach(each -> each.setTruncatesAtRecovery(true));
+        survivors.forEach(each -> each.restart(true));
+        expectNoWrites();
+        survivors.forEach(each -> each.setTruncatesAtRecovery(false));
+        survivors.forEach(each -> each.restart(true));
+        expectNoWrites();
+
+        expectForcedFailoverWithUnknownLoss();
+    }
+
+    @Test
+    void when_the_master_is_restarted_to_remove_the_truncating_option_then_it_resumes() {
+        startAfterFailover(Setup.semiSync(MARIADB, 4));
+        db2.setTruncatesAtRecovery(true);
+        sim.run(3_000);
+
+        db2.setTruncatesAtRecovery(false);
+        db2.restart(true);
+
+        expectMaster(db2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_crashed_process_did_not_flush_then_new_nodes_do_not_trust_the_settings_of_the_next_one(
+            String version) {
+        startAfterFailover(Setup.semiSync(version, 4));
+        survivors.forEach(each -> each.setApplierBlocked(true));
+        stopFlushing(db2);
+        sim.run(2_000);
+        sim.operator.pause(null, 25_000);
+
+        survivors.forEach(SimServer::powerOff);
+        sim.nodes.forEach(SimNode::restart);
+        db2.flushesCommits = true;
+        survivors.forEach(each -> each.restart(true));
+
+        expectNoWrites();
+        assertThat(sim.status().command()).isEqualTo("heliograph resume orders");
+        expectNoWrites();
+        assertThat(sim.reparent().reason()).contains("may have lost acknowledged commits");
+        expectForcedFailoverWithUnknownLoss();
+    }
+
+    @Test
+    void when_a_master_that_commits_alone_without_flushing_restarts_then_no_replica_replaces_it() {
+        startAfterFailover(Setup.semiSync(MYSQL, 4));
+        stopFlushing(db2);
+        survivors.forEach(SimServer::stopReceiver);
+        sim.expect("it commits alone", 15_000, () -> !db2.waitsForAcks());
+        sim.run(2_000);
+
+        db2.powerOff();
+        db2.restart(true);
+        survivors.forEach(SimServer::startReceiver);
+
+        expectNoWrites();
+        assertThat(sim.operator.dryRun("heliograph failover orders"))
+                .extracting(Blocker::kind)
+                .contains(Blocker.Kind.POSSIBLE_DATA_LOSS);
+        expectForcedFailoverWithUnknownLoss();
+    }
+
+    @Test
+    void when_a_published_master_loses_power_before_its_promotion_without_flushing_then_it_is_not_promoted() {
+        startAfterFailover(Setup.semiSync(MYSQL, 4));
+        last.flushesCommits = false;
+        heliograph("switchover orders --candidate db4:3306");
+        expectPhase(Reparent.Phase.PROMOTING);
+
+        last.powerOff();
+        last.restart(true);
+
+        expectNoWrites();
+        assertThat(sim.status().message()).contains("may have lost acknowledged commits");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_only_the_master_loses_commits_then_a_replica_takes_over_and_the_old_master_needs_a_rebuild(
+            String version) {
+        startAfterFailover(Setup.semiSync(version, 4).rebuild());
+        stopFlushing(db2);
+
+        db2.powerOff();
+        db2.flushesCommits = true;
+        db2.restart(true);
+
+        sim.expect("a replica takes over", 20_000, () -> sim.master() != db2 && liveness.isServed());
+        assertThat(sim.safety.lostWrites()).isZero();
+        sim.expectAlways("the old master does not rejoin", 15_000, () -> db2.source() == null);
+        assertThat(sim.status().conditions()).anyMatch(each -> each.message()
+                .matches("db2:3306 lacks .* of its own.*heliograph rebuild orders db2:3306.*"));
+        assertThat(sim.operator.run("heliograph rejoin orders db2:3306")).isFalse();
+
+        heliograph("rebuild orders db2:3306");
+        sim.expect(
+                "it has all data",
+                60_000,
+                () -> db2.replicatesFrom(sim.master())
+                        && sim.master().missingOn(db2).isEmpty());
+    }
+}

@@ -1,0 +1,61 @@
+package io.heliograph.daemon.ha.sim;
+
+import io.heliograph.daemon.ha.sim.Faults.Kind;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The faults of a {@link RandomHistory}. A mix of all kinds seldom reaches a particular rare state. So each other
+ * profile has short histories with one compound fault, its focus, and up to three related faults.
+ */
+enum Profile {
+    MIXED(RareStates.MASTER_RESTARTED, Kind.KILL_SERVER, Kind.values()),
+    CRASHES(
+            RareStates.MASTER_RESTARTED,
+            Kind.CRASH_ALL_SERVERS,
+            Kind.RESTART_SERVER,
+            Kind.POWER_OFF_SERVER,
+            Kind.KILL_DATA_CENTRE),
+    LOST_COMMITS(
+            RareStates.COMMITS_LOST,
+            Kind.CRASH_WITHOUT_DURABILITY,
+            Kind.RESTART_SERVER,
+            Kind.CUT_REPLICATION,
+            Kind.ABORT),
+    RELAY_LOGS(
+            RareStates.RELAY_LOG_DISCARDED,
+            Kind.TOUCH_REPLICAS_AS_MASTER_DIES,
+            Kind.DISCARD_RELAY_LOG,
+            Kind.RESTART_THREADS_IN_TURN,
+            Kind.STOP_REPLICATION,
+            Kind.MANUAL_FAILOVER);
+
+    /** The rare state that at least a tenth of the histories must reach. */
+    final String target;
+
+    final Kind focus;
+    final Set<Kind> faults = EnumSet.of(
+            Kind.KILL_SERVER,
+            Kind.BLOCK_APPLIER,
+            Kind.SLOW_RECEIVER,
+            Kind.CHANGE_LEADER,
+            Kind.PAUSE,
+            Kind.MAINTENANCE,
+            Kind.SWITCHOVER);
+
+    Profile(String target, Kind focus, Kind... related) {
+        this.target = target;
+        this.focus = focus;
+        faults.add(focus);
+        faults.addAll(List.of(related));
+    }
+
+    boolean isFocused() {
+        return this != MIXED;
+    }
+
+    int episodes() {
+        return isFocused() ? 1 : 2;
+    }
+}

@@ -101,6 +101,8 @@ SQL
 }
 
 is_ready() { heliograph cluster show orders | grep 'failover readiness: ready'; }
+# A crashed master can have a row that no replica has received. It then returns only by a rebuild.
+has_settled() { heliograph status --check || { ! can_rebuild && heliograph cluster show orders | grep errant-transactions; }; }
 writes_to() { grep "go to $1\$" "$work/application/log" | tail -n 1; }
 has_written() { [ "$(wc -l <"$work/application/acknowledged")" -ge "$1" ]; }
 
@@ -153,7 +155,7 @@ suggest() {
   [ "$master" = "${address[1]}" ] || name=db3
   cat <<TEXT
     heliograph history orders --verbose   # the timeline of the failover
-    demo start db2                        # the old master rejoins as a replica
+    demo start db2                        # the old master rejoins; with an unacknowledged last row, $fate
     heliograph acknowledge orders         # end the cooldown, which blocks the next automatic failover for an hour
     heliograph cluster show orders        # repeat until the failover readiness is "ready"
     demo freeze $name                       # the master hangs; this terminal shows when writes continue
@@ -191,7 +193,8 @@ check_more() {
   local i
   run demo start db2
   lines=1 run heliograph acknowledge orders
-  await "failover readiness after the rejoin of db2" is_ready
+  await "the rejoin or rebuild of db2" has_settled
+  await "failover readiness after the return of db2" is_ready
   ! can_rebuild || check_rebuild
   for i in 1 3; do
     [ "$master" != "${address[i]}" ] ||

@@ -131,7 +131,9 @@ public record Reparent(
         /** The leader may have changed a server, or started the fence hook. Until then, a pause ends an automatic failover. */
         UNDER_WAY(7),
         /** It began with a reachable, read-only master, and was not counted towards the limit. If that master dies, another failover replaces it. */
-        REPROMOTION(8);
+        REPROMOTION(8),
+        /** The operator has forced a failover to a replica that could not apply its relay log at that time. */
+        DISCARDS_RELAY_LOG(9);
 
         private final int wireId;
 

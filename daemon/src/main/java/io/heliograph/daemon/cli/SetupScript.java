@@ -171,7 +171,7 @@ final class SetupScript {
         return !needs.path("accounts").isEmpty()
                 || !needs.path("semiSyncPlugins").isEmpty()
                 || needs.path("clonePlugin").asBoolean()
-                || needs.path("syncBinlog").asBoolean()
+                || needs.path("flushCommits").asBoolean()
                 || needs.hasNonNull("writableReplicaId");
     }
 
@@ -242,8 +242,8 @@ final class SetupScript {
             addReadOnly(
                     sql, checked("server id", needs.path("writableReplicaId").asText(), "[0-9a-fA-F-]{1,36}"));
         }
-        if (needs.path("syncBinlog").asBoolean()) {
-            sql.add("set global sync_binlog = 1");
+        if (needs.path("flushCommits").asBoolean()) {
+            sql.add("set global sync_binlog = 1, global innodb_flush_log_at_trx_commit = 1");
         }
     }
 

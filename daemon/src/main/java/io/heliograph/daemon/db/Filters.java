@@ -43,7 +43,21 @@ public final class Filters {
     /** A wildcard pattern may escape the underscore. */
     private static final Pattern SYSTEM_SCHEMA = Pattern.compile("mysql|sys|(information|performance)\\\\?_schema");
 
+    private static final String BINARY_LOG_KNOWN = "binlog_filters_known";
+
     private Filters() {}
+
+    /** As {@link #settings}, for the rows of {@link Flavor#showBinaryLogStatus}. A server without a binary log has no row. */
+    public static Map<String, String> binaryLogSettings(List<Map<String, String>> rows) {
+        Map<String, String> filters = new HashMap<>(rows.isEmpty() ? Map.of() : settings(rows.get(0)));
+        filters.put(BINARY_LOG_KNOWN, "1");
+        return filters;
+    }
+
+    /** Whether the status includes the {@link #binaryLogSettings}. */
+    public static boolean isBinaryLogKnown(ServerStatus status) {
+        return status.settings().containsKey(BINARY_LOG_KNOWN);
+    }
 
     /** Returns the filters among the columns of a row, as settings. Empty filters are left out. */
     public static Map<String, String> settings(Map<String, String> row) {
@@ -66,8 +80,12 @@ public final class Filters {
     }
 
     /** Servers with the same rules have the same finding, whatever the order of the rules. */
-    static String ofSystemSchemas(ServerStatus status) {
-        return finding("filters system schemas (", ALL, true, status);
+    static String ofReplicatedSystemSchemas(ServerStatus status) {
+        return finding("does not replicate system schemas (", REPLICATION, true, status);
+    }
+
+    static String ofLoggedSystemSchemas(ServerStatus status) {
+        return finding("does not log system schemas (", BINARY_LOG, true, status);
     }
 
     private static String finding(String prefix, List<String> filters, boolean isOfSystemSchemas, ServerStatus status) {

@@ -90,6 +90,9 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
      */
     abstract boolean truncatesIfStartedWithAcks();
 
+    /** Whether a probe sees the replication filters of a server that has no source. */
+    public abstract boolean showsFiltersWithoutSource();
+
     /** Whether privileged clients can write despite the {@link #readOnlyVariable}. */
     public abstract boolean canBypassReadOnly();
 
@@ -229,6 +232,9 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     public abstract List<String> loginOptions(boolean hasTls);
 
     // ---- privileges: a global one is named as "show grants" prints it; any other includes its object
+
+    /** What {@link #showBinaryLogStatus} needs. */
+    public abstract String binaryLogPrivilege();
 
     /** What a probe needs for {@link #showReplicaStatus}. */
     public abstract String probePrivilege();

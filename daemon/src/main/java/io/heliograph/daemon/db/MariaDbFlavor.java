@@ -56,6 +56,11 @@ final class MariaDbFlavor extends Flavor {
     }
 
     @Override
+    public boolean showsFiltersWithoutSource() {
+        return true;
+    }
+
+    @Override
     public boolean canBypassReadOnly() {
         return true;
     }
@@ -216,6 +221,11 @@ final class MariaDbFlavor extends Flavor {
     @Override
     public String globalStatusTable() {
         return "information_schema.global_status";
+    }
+
+    @Override
+    public String binaryLogPrivilege() {
+        return "binlog monitor";
     }
 
     @Override

@@ -51,6 +51,11 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
+    public boolean showsFiltersWithoutSource() {
+        return false;
+    }
+
+    @Override
     public boolean canBypassReadOnly() {
         return false;
     }
@@ -204,6 +209,11 @@ final class MySqlFlavor extends Flavor {
     @Override
     public String globalStatusTable() {
         return "performance_schema.global_status";
+    }
+
+    @Override
+    public String binaryLogPrivilege() {
+        return "replication client";
     }
 
     @Override

@@ -26,7 +26,7 @@ public enum Prerequisite {
             Use.RESUMPTION),
     UNIQUE_IDENTITY(
             Prerequisite::notInStatus,
-            "transactions and ACKs cannot be attributed to one server",
+            "replication can skip writes, or a failover can confuse two servers",
             "give each server its own server_id and server_uuid, and list it under one address",
             Setup.REFUSED,
             Use.CANDIDATE,
@@ -49,9 +49,15 @@ public enum Prerequisite {
             Use.ACKS,
             Use.REPLACEMENT),
     /** Unless all servers have the same filters, they violate {@link #NO_REPLICATION_FILTER} instead. */
-    NO_SYSTEM_SCHEMA_FILTER(
-            Filters::ofSystemSchemas,
-            "a new master can lack accounts and grants",
+    NO_SYSTEM_REPLICATION_FILTER(
+            Filters::ofReplicatedSystemSchemas,
+            "it can lack accounts and grants",
+            "change accounts on every server, or remove the filters",
+            Setup.WARNS),
+    /** Unless all servers have the same filters, they violate {@link #NO_BINLOG_FILTER} instead. */
+    NO_SYSTEM_BINLOG_FILTER(
+            Filters::ofLoggedSystemSchemas,
+            "its replicas can lack accounts and grants",
             "change accounts on every server, or remove the filters",
             Setup.WARNS),
     NO_SKIPPED_ERRORS(

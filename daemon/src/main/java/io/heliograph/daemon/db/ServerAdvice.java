@@ -4,18 +4,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * What is wrong with the configuration of a MySQL or MariaDB server. Each result continues a sentence whose subject is the server. The
  * arguments named {@code sources} are the rows of {@link Flavor#showReplicaStatus}.
  */
 public final class ServerAdvice {
-
-    private static final List<String> FILTERS = Stream.of(
-                    "Do_DB", "Ignore_DB", "Do_Table", "Ignore_Table", "Wild_Do_Table", "Wild_Ignore_Table")
-            .map("Replicate_"::concat)
-            .toList();
 
     private ServerAdvice() {}
 
@@ -50,9 +44,7 @@ public final class ServerAdvice {
         if (!off.isEmpty()) {
             found.add("does not write replicated transactions to a binary log (" + String.join(", ", off) + ")");
         }
-        if (FILTERS.stream().anyMatch(filter -> !row.getOrDefault(filter, "").isEmpty())) {
-            found.add("has replication filters");
-        }
+
         if (!row.getOrDefault("SQL_Delay", "0").equals("0")) {
             found.add("is a delayed replica (SQL_Delay)");
         }

@@ -216,9 +216,14 @@ public record ServerStatus(
         return of(id, runId, 0, 0, position, GtidSet.NONE);
     }
 
-    /** Keeps only the identity and the GTID sets. */
+    /** Keeps only the identity, the GTID sets and the findings. */
     public ServerStatus withoutRole() {
-        return of(id, runId, starts, timeline, position, history);
+        return of(id, runId, starts, timeline, position, history).copy(false, List.of(), List.of(), findings, null);
+    }
+
+    /** The status that it would have after a promotion without applying its relay log. */
+    public ServerStatus withoutRelayLog() {
+        return with(isWritable, List.of());
     }
 
     public ServerStatus with(boolean writable, List<Source> from) {

@@ -127,6 +127,12 @@ class DoctorCommandTest {
                         .forEach(each ->
                                 each.variables.replaceAll((name, value) -> name.endsWith("_enabled") ? "OFF" : value))),
                 fault("(log_slave_updates)", test -> test.two.variables.put("log_slave_updates", "OFF")),
+                fault("has init_rpl_role = SLAVE", test -> test.two.variables.put("rpl_status", "ACTIVE_SLAVE")),
+                fault("has sync_binlog = 0", test -> test.master.variables.put("sync_binlog", "0")),
+                fault("has skip_replica_start", test -> test.two.variables.put("skip_replica_start", "ON")),
+                fault(
+                        "replicate_ignore_domain_ids = 7",
+                        test -> test.two.moreStatus = Map.of("Replicate_Ignore_Domain_Ids", "7")),
                 fault("filters its binary log", test -> test.master.variables.put("binlog_do_db", "shop")),
                 fault("can write despite read_only", test -> test.master.privilegedClient = "cron@db (connection 7)"),
                 fault("helio lacks slave monitor", test -> test.three.privileges = "PROCESS"),
@@ -299,27 +305,6 @@ class DoctorCommandTest {
 
         master.semiSync(false);
         assertThat(run("doctor orders --cnf").out()).contains("sync_binlog").doesNotContain("init_rpl_role");
-    }
-
-    @Test
-    void when_init_rpl_role_is_left_over_from_semi_sync_then_doctor_names_each_server_that_has_it() {
-        add();
-        master.variables.put("rpl_status", "AUTH_MASTER");
-        two.variables.put("rpl_status", "IDLE_SLAVE");
-        assertThat(run("doctor orders").out()).as("while commits wait for ACKs").doesNotContain("init_rpl_role");
-
-        master.semiSync(false);
-        for (String status : List.of("IDLE_SLAVE", "ACTIVE_SLAVE")) {
-            two.variables.put("rpl_status", status);
-            assertThat(run("doctor orders").out()).as(status).containsOnlyOnce("was started with init_rpl_role");
-        }
-
-        node.setPolicy(FailoverPolicy.lossless(
-                new SemiSync(all().stream().map(FakeDatabase::address).toList(), 1, ServerStatus.DAY_MILLIS),
-                List.of()));
-        assertThat(run("doctor orders").out())
-                .as("while the leader turns semi-sync on")
-                .doesNotContain("init_rpl_role");
     }
 
     @ParameterizedTest

@@ -412,7 +412,7 @@ class DoctorIT {
             assertThat(checklist.path("servers")).allSatisfy(server -> {
                 assertThat(server.path("accounts")).isEmpty();
                 assertThat(server.path("semiSyncPlugins")).isEmpty();
-                assertThat(server.path("syncBinlog").asBoolean()).isFalse();
+                assertThat(server.path("flushCommits").asBoolean()).isFalse();
                 assertThat(server.path("writableReplicaId").isNull()).isTrue();
             });
         });

@@ -19,7 +19,7 @@ class MariaDbProtectionIT extends ProtectionContract {
     @Test
     void when_the_master_restarts_in_the_cooldown_and_truncates_what_its_replica_has_then_the_replica_takes_over()
             throws Exception {
-        start();
+        start("--init-rpl-role=MASTER");
         servers.kill(1);
         int master = expectAnySuccessor("first failover");
         int replica = otherThan(master);
@@ -38,6 +38,8 @@ class MariaDbProtectionIT extends ProtectionContract {
                     .atMost(Patience.seconds(10))
                     .until(() -> rows(replica) > rows(master));
             servers.kill(master);
+            // an option that was added to the file shows only after the restart
+            servers.process(master).replaceOption("--init-rpl-role=MASTER", "--init-rpl-role=SLAVE");
             servers.startAgain(master);
             assertThat(rows(master)).as("rows after the truncation").isLessThan(rows(replica));
         } finally {

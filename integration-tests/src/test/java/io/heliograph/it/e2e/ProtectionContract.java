@@ -97,7 +97,6 @@ abstract class ProtectionContract {
         assertThat(topology().at("/conditions/0/message").asText()).endsWith("--remove-server " + servers.address(1));
         assertThat(topology().at("/conditions/1/command").asText()).isEqualTo("heliograph acknowledge orders");
 
-        // MariaDB can truncate its last transactions, and then server 3 takes over
         assertThat(topology().at("/monitoring/cooldownUntil").isTextual()).isTrue();
         servers.kill(first);
         servers.startAgain(first);

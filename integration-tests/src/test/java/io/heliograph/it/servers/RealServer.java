@@ -2,6 +2,7 @@ package io.heliograph.it.servers;
 
 import io.heliograph.testing.Patience;
 import java.time.Duration;
+import java.util.Map;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
@@ -29,6 +30,11 @@ public abstract sealed class RealServer implements AutoCloseable
     /** Starts the server with the same ports and data, without waiting, for servers that need others to accept writes. */
     public void startWithoutWaiting() {
         launch();
+    }
+
+    /** Changes an option for the next start. Not for a server in a container. */
+    public void replaceOption(String old, String next) {
+        ((ProcessHost) host).replaceInCommand(Map.of(old, next));
     }
 
     /** Whether the process exists, even if it is paused or not ready. */

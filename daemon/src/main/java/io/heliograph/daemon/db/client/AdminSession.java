@@ -1,5 +1,6 @@
 package io.heliograph.daemon.db.client;
 
+import io.heliograph.daemon.db.Filters;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
@@ -190,8 +191,14 @@ final class AdminSession implements AutoCloseable {
     }
 
     ServerStatus refresh() throws ServerError, IOException {
-        last = session().status(TIMEOUT);
+        last = session().status(TIMEOUT, probe.binlogFilters(address));
         return last;
+    }
+
+    /** Reads the filters of the binary log, which every later status of this server process includes. */
+    void readBinlogFilters() throws ServerError, IOException {
+        probe.rememberBinlogFilters(
+                address, last.runId(), Filters.binaryLogSettings(run(flavor().showBinaryLogStatus())));
     }
 
     /** The result of the last successful probe. */

@@ -131,6 +131,12 @@ public final class DatabaseProbe implements AutoCloseable {
 
     private final Map<HostPort, Idle> idle = new ConcurrentHashMap<>();
 
+    /**
+     * The binary log filters of each server's last inspected process, by its run id. Only a restart changes them. A probe
+     * does not query them: on MariaDB, the privilege also reveals all data, and the statement waits while commits hang.
+     */
+    private final Map<HostPort, Map<String, Map<String, String>>> binlogFilters = new ConcurrentHashMap<>();
+
     /** Last known address of each host that this node connects to. */
     private final Map<String, InetAddress> addresses = new ConcurrentHashMap<>();
 
@@ -198,7 +204,7 @@ public final class DatabaseProbe implements AutoCloseable {
         Opened opened = open(server, maxAge);
         CompletableFuture<ServerStatus> response = opened.connection()
                 .thenComposeAsync(
-                        connection -> status(connection, maxAge)
+                        connection -> status(server, connection, maxAge)
                                 .thenCompose(status -> addBlockedWrites(server, connection, status)),
                         loop);
         return withTimeout(response).whenComplete((status, failure) -> {
@@ -289,12 +295,22 @@ public final class DatabaseProbe implements AutoCloseable {
     /** Like {@link #probe}, over a temporary connection, so that it can run concurrently with other probes. */
     public CompletableFuture<ServerStatus> probeOnce(HostPort server) {
         CompletableFuture<SqlConnection> connected = connect(server, logins);
-        return withTimeout(connected.thenCompose(connection -> status(connection, Duration.ZERO)))
+        return withTimeout(connected.thenCompose(connection -> status(server, connection, Duration.ZERO)))
                 .whenComplete((status, failure) -> connected.thenAccept(SqlConnection::close));
     }
 
-    private CompletableFuture<ServerStatus> status(SqlConnection connection, Duration maxAge) {
-        return isMySql ? StatusQueries.mysql(connection, maxAge) : StatusQueries.postgresql(connection);
+    private CompletableFuture<ServerStatus> status(HostPort server, SqlConnection connection, Duration maxAge) {
+        return isMySql
+                ? StatusQueries.mysql(connection, maxAge, binlogFilters(server))
+                : StatusQueries.postgresql(connection);
+    }
+
+    Map<String, Map<String, String>> binlogFilters(HostPort server) {
+        return binlogFilters.getOrDefault(server, Map.of());
+    }
+
+    void rememberBinlogFilters(HostPort server, String runId, Map<String, String> filters) {
+        binlogFilters.put(server, Map.of(runId, filters));
     }
 
     /** Classifies the exception of a failed probe. */
@@ -435,6 +451,7 @@ public final class DatabaseProbe implements AutoCloseable {
     /** Closes the connection to a server that is no longer monitored. */
     public void forget(HostPort server) {
         idle.remove(server);
+        binlogFilters.remove(server);
         aliases.remove(server);
         Headroom headroom = headrooms.remove(server);
         if (headroom != null) {

@@ -3,6 +3,7 @@ package io.heliograph.daemon.db.client;
 import static io.heliograph.daemon.db.client.ServerSession.quoted;
 
 import io.heliograph.daemon.db.CopyFacts;
+import io.heliograph.daemon.db.Filters;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
@@ -77,6 +78,20 @@ public final class MySqlInspector implements AutoCloseable {
         return admin.status();
     }
 
+    /**
+     * As {@link #status}, and also reads the filters of the binary log. They stay {@link Filters#isBinaryLogKnown unknown}
+     * if that fails. Not for a failover, because it can take three seconds longer while commits hang.
+     */
+    public synchronized ServerStatus statusWithBinlogFilters() throws ServerError, IOException {
+        ServerStatus status = admin.status();
+        try {
+            admin.readBinlogFilters();
+        } catch (ServerError | IOException e) {
+            return status;
+        }
+        return admin.status();
+    }
+
     /** The result of the last successful {@link #status}. */
     public ServerStatus last() {
         return admin.last();
@@ -143,11 +158,6 @@ public final class MySqlInspector implements AutoCloseable {
         return version.toString();
     }
 
-    /** Whether a power failure can remove commits from its binary log. */
-    public synchronized boolean defersBinlogSync() throws ServerError, IOException {
-        return !admin.run("select 1 from dual where @@global.sync_binlog <> 1").isEmpty();
-    }
-
     /** The IP addresses or host names from which its replicas are connected. */
     public synchronized List<String> replicaHosts() throws ServerError, IOException {
         return admin.run(DatabaseProbe.MYSQL_REPLICA_HOSTS + " limit 100").stream()
@@ -195,17 +205,6 @@ public final class MySqlInspector implements AutoCloseable {
                 ? admin.address()
                         + " would not run scheduled events: set event_scheduler = on, in its configuration file, too"
                 : "";
-    }
-
-    /** The values of {@code binlog_do_db} and {@code binlog_ignore_db}; empty if the binary log is not filtered. */
-    public synchronized String binlogFilter() throws ServerError, IOException {
-        return admin.run(admin.flavor().showBinaryLogStatus()).stream()
-                .flatMap(row ->
-                        Stream.of("Binlog_Do_DB", "Binlog_Ignore_DB").map(column -> row.getOrDefault(column, "")))
-                .flatMap(Pattern.compile(",")::splitAsStream)
-                .filter(database -> !database.isEmpty())
-                .map(ServerText::name)
-                .collect(Collectors.joining(","));
     }
 
     /** A connection in the process list. The names have passed {@link ServerText#name}. */

@@ -57,7 +57,12 @@ final class ServerSession implements AutoCloseable {
 
     /** Queries the server's status. Throws like {@link #run}. */
     ServerStatus status(Duration timeout) throws ServerError, IOException {
-        return await(StatusQueries.mysql(connection, Duration.ZERO), timeout);
+        return status(timeout, Map.of());
+    }
+
+    /** @param inspected see {@link StatusQueries#mysql} */
+    ServerStatus status(Duration timeout, Map<String, Map<String, String>> inspected) throws ServerError, IOException {
+        return await(StatusQueries.mysql(connection, Duration.ZERO, inspected), timeout);
     }
 
     <T> T await(CompletableFuture<T> response, Duration timeout) throws ServerError, IOException {

@@ -157,8 +157,10 @@ final class StatusQueries {
      * Queries the status of a MySQL or MariaDB server.
      *
      * @param maxAge a master's replication status is queried at most ten times in this period. Zero for a single read, which omits MySQL's heartbeats
+     * @param inspected by {@link ServerStatus#runId}, further settings that an earlier query has read
      */
-    static CompletableFuture<ServerStatus> mysql(SqlConnection connection, Duration maxAge) {
+    static CompletableFuture<ServerStatus> mysql(
+            SqlConnection connection, Duration maxAge, Map<String, Map<String, String>> inspected) {
         var status = select(connection, MYSQL_STATUS);
         // the queries that will be needed share one round trip
         boolean mayHaveSource = connection.noSourceNanos == null;
@@ -168,6 +170,7 @@ final class StatusQueries {
         return status.thenCompose(rows -> {
             Map<String, String> role = rows.get(0);
             Map<String, String> settings = settings(connection, role);
+            settings.putAll(inspected.getOrDefault(role.getOrDefault("run", ""), Map.of()));
             Flavor flavor = Flavor.of(settings.getOrDefault("version", ""));
             boolean isGroup =
                     !settings.getOrDefault("group_replication_group_name", "").isEmpty();

@@ -38,6 +38,7 @@ import io.heliograph.daemon.ha.rules.FencingOutlook;
 import io.heliograph.daemon.ha.rules.Isolation;
 import io.heliograph.daemon.ha.rules.LossMeasurement;
 import io.heliograph.daemon.ha.rules.Preflight;
+import io.heliograph.daemon.ha.rules.Prerequisites;
 import io.heliograph.daemon.ha.rules.Ranking;
 import io.heliograph.daemon.ha.rules.Replicas;
 import io.heliograph.daemon.ha.rules.Request;
@@ -192,6 +193,8 @@ final class ClusterController {
     private final Map<HostPort, MissingPrivileges> missingPrivileges = new HashMap<>();
 
     private final Map<HostPort, Moment> nextPrivilegeCheck = new HashMap<>();
+    /** The run id of each server at its last check. */
+    private final Map<HostPort, String> checkedRuns = new HashMap<>();
 
     private @Nullable Tenure tenure;
     private @Nullable Tenure previousTenure;
@@ -532,6 +535,14 @@ final class ClusterController {
     /** See {@link ConnectionUsage#conditions}. */
     List<ActiveCondition> fullServers() {
         return cluster().map(connectionUsage::conditions).orElse(List.of());
+    }
+
+    /** See {@link Prerequisites#conditions}; empty without automatic failover. */
+    List<ActiveCondition> unmetPrerequisites() {
+        return cluster()
+                .filter(cluster -> cluster.policy().isAutomatic())
+                .map(cluster -> new Prerequisites(cluster, Replicas.view(cluster, probes.report(alias))).conditions())
+                .orElse(List.of());
     }
 
     /** See {@link Conditions#handicaps}. */
@@ -973,10 +984,15 @@ final class ClusterController {
 
     /** A check that fails counts as nothing missing: it must not block a failover. */
     private void refreshPrivileges(RegisteredCluster cluster, HostPort server, Outcome<ServerStatus> probe) {
+        ServerStatus status = probe.value();
         if (!cluster.policy().isAutomatic()) {
             missingPrivileges.clear();
+            checkedRuns.clear();
             nextPrivilegeCheck.clear();
-        } else if (probe.state() == Outcome.State.OK && context.hasCome(nextPrivilegeCheck.get(server))) {
+        } else if (status != null
+                && (context.hasCome(nextPrivilegeCheck.get(server))
+                        || !status.runId().equals(checkedRuns.get(server)))) {
+            checkedRuns.put(server, status.runId());
             nextPrivilegeCheck.put(server, context.moment().plus(PRIVILEGES_INTERVAL));
             context.call(new Call.ReadMissingPrivileges(server), result -> {
                 boolean wasMissing = missingPrivileges.remove(server) != null;

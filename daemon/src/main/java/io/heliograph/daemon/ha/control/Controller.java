@@ -429,6 +429,8 @@ public final class Controller {
                                 .orElse(List.of()),
                         ask(alias, controller -> Optional.of(controller.fullServers()))
                                 .orElse(List.of()),
+                        ask(alias, controller -> Optional.of(controller.unmetPrerequisites()))
+                                .orElse(List.of()),
                         monitor.demotionAge(alias))
                 .status(last, context.now().wall(), condition -> ask(
                                 alias, controller -> controller.withAcceptedCommand(condition))

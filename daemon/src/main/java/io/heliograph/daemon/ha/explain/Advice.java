@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.explain;
 
+import io.heliograph.daemon.db.Prerequisite;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.net.HostPort;
 
@@ -19,6 +20,11 @@ public final class Advice {
     public static String rejoin(String alias, HostPort server) {
         return "rejoin it, after giving it a new server_id if it is a MySQL server from a backup; or remove it with "
                 + Commands.configure(alias, "--remove-server " + server);
+    }
+
+    /** @param finding of {@link Prerequisite#REPLICATION_AT_STARTUP} */
+    public static String startAfterRestart(String finding) {
+        return "it " + Prerequisite.REPLICATION_AT_STARTUP.explain(finding);
     }
 
     /** For a server that has neither a source nor a transaction. */
@@ -88,6 +94,7 @@ public final class Advice {
             case REBUILD_FAILED -> "remove the cause, and run " + Commands.rebuild(alias, server);
             case PURGED_TRANSACTIONS -> "do not repoint it; the leader does that when its applier has got that far. If neither its relay log nor its"
                     + " source has them, run " + Commands.rebuild(alias, server);
+            case UNMET_PREREQUISITE -> "afterwards, check it with heliograph doctor " + alias;
             case ACKS_AT_STARTUP -> "remove the replica side of semi-sync from its option file; until its next restart, you must declare it"
                     + " stopped if it dies";
             case SEMI_SYNC_LEFT_ON -> "shorten its semi-sync timeout or turn semi-sync off";

@@ -58,6 +58,15 @@ public final class PreflightText {
         return "the master " + master + " responds with an error (" + error + ")";
     }
 
+    public static String overridden(HostPort candidate, String blocker) {
+        return "--force promotes " + candidate + " although it " + blocker;
+    }
+
+    public static String discardsRelayLog(HostPort candidate) {
+        return "the transactions that " + candidate
+                + " has not applied are lost, and replicas that have them need a rebuild; to keep them, first remove its delay or repair its applier";
+    }
+
     public static String alreadyMaster(HostPort server) {
         return server + " is already the master";
     }

@@ -35,6 +35,8 @@ public final class ServerClauses {
                     + " discards the relay log when either starts. Leave them stopped, and bring the master back";
     public static final String MAY_HAVE_LOST_COMMITS = "has restarted, and may have lost acknowledged commits";
     public static final String BEING_FENCED = "is being fenced";
+    public static final String CANNOT_APPLY_RELAY_LOG =
+            "cannot apply its relay log, because of a delay or an applier error";
     public static final String APPLYING_RELAY_LOG = "is applying its relay log";
     public static final String PUBLISHED_BUT_UNREACHABLE = "is published, but unreachable";
     public static final String READ_ONLY = "is read-only";
@@ -79,7 +81,19 @@ public final class ServerClauses {
     }
 
     public static String duplicateId(HostPort twin) {
-        return "has the same server_id or server_uuid as " + twin + ", which makes replication skip writes";
+        return "has the same server_id or server_uuid as " + twin;
+    }
+
+    public static String secondAddress(HostPort other) {
+        return "is the same server as " + other;
+    }
+
+    public static String unlike(String finding, HostPort other) {
+        return finding + ", unlike " + other;
+    }
+
+    public static String incompleteSource(String violationOfSource) {
+        return "may lack writes, because " + violationOfSource;
     }
 
     public static String unresponsive(String cause) {

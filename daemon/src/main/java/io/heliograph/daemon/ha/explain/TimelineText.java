@@ -74,6 +74,10 @@ public final class TimelineText {
         return candidate + " needs transactions that " + donor + " has purged from its binary log";
     }
 
+    public static String lostUnseen(HostPort server, String finding) {
+        return "an unknown number of older writes may be missing, because " + server + " " + finding;
+    }
+
     public static String lostTransactions(
             HostPort candidate, String count, HostPort master, GtidSet lost, boolean areUnacknowledged) {
         return candidate + " lacks at least " + count + " of " + master + ": " + lost

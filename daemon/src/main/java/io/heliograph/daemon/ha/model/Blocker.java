@@ -93,7 +93,6 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         MASTER_UNREACHABLE(false),
         MASTER_READ_ONLY(false),
         WRITES_BLOCKED(false),
-        BINLOG_FILTER(false),
         PRIVILEGED_CLIENT(true),
 
         // the candidate
@@ -126,6 +125,7 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         RESTARTED(false),
         IDENTITY_CHANGED(false),
         REPLICATION_SETTINGS(false),
+        UNMET_PREREQUISITE(false),
         MISSING_PLUGIN(false),
         MISSING_PRIVILEGES(false),
         UNSUPPORTED_VERSION(false),

@@ -38,6 +38,7 @@ public enum Condition {
     REBUILD_RUNNING(Severity.WARNING, "a server is being rebuilt"),
     REBUILD_BLOCKED(Severity.WARNING, "the rebuild of a server cannot continue"),
     REBUILD_FAILED(Severity.WARNING, "the rebuild of a server has failed, or was aborted"),
+    UNMET_PREREQUISITE(Severity.WARNING, "a server violates a prerequisite of failover"),
     ACKS_AT_STARTUP(
             Severity.WARNING, "a replica sends semi-sync ACKs from its start, before the leader has admitted it"),
     SEMI_SYNC_LEFT_ON(

@@ -100,6 +100,7 @@ public record Assessment(
         candidates.lastResorts().stream()
                 .filter(each -> safe.contains(each.server()))
                 .forEach(each -> warnings.add(ReadinessText.lastResort(each.message())));
+        new Prerequisites(cluster, view).relevant().forEach(violation -> warnings.add(violation.message()));
         candidates.misconfigured().forEach(server -> warnings.add(server.message()));
         return new Readiness.Ready(
                 best,
@@ -221,6 +222,7 @@ public record Assessment(
             return List.of(new Blocker(Blocker.Kind.NO_CANDIDATE, PreflightText.NO_CANDIDATE));
         }
         return candidates.all().stream()
+                .sorted(Comparator.comparing(each -> !candidates.canUseRelayLogOf(each.server())))
                 .map(each -> {
                     HostPort server = each.server();
                     Blocker.Kind kind = each.blockers().get(0).kind();
@@ -467,7 +469,9 @@ public record Assessment(
         }
         for (HostPort server : isAsynchronous() ? List.<HostPort>of() : live) {
             if (at(server).isReachable()
-                    && (!candidates.canBeForced(server) || candidates.has(server, Blocker.Kind.ERRANT_TRANSACTIONS))) {
+                    && (!candidates.canUseRelayLogOf(server)
+                            || candidates.has(server, Blocker.Kind.DUPLICATE_SERVER_ID)
+                            || candidates.has(server, Blocker.Kind.ERRANT_TRANSACTIONS))) {
                 warnings.add(ReadinessText.acksWithoutPassingOn(server));
             } else if (at(server).server().lagSeconds() > Candidates.MAX_LAG_SECONDS && !safe.contains(server)) {
                 warnings.add(ReadinessText.acksWhileLagging(server));

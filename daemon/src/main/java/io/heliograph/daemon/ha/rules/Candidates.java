@@ -1,10 +1,11 @@
 package io.heliograph.daemon.ha.rules;
 
-import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
 import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
+import io.heliograph.daemon.db.Prerequisite;
+import io.heliograph.daemon.db.Prerequisite.Use;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.RebuildText;
@@ -42,12 +43,7 @@ public final class Candidates {
 
     /** A replica with only these blockers has the master's transactions, and can send them to a candidate. */
     private static final Set<Kind> DONOR_BLOCKERS = EnumSet.of(
-            Kind.NO_PROMOTE,
-            Kind.MAINTENANCE,
-            Kind.OTHER_DATA_CENTRE,
-            Kind.MISSING_PRIVILEGES,
-            Kind.INVALID_CANDIDATE,
-            Kind.DUPLICATE_SERVER_ID);
+            Kind.NO_PROMOTE, Kind.MAINTENANCE, Kind.OTHER_DATA_CENTRE, Kind.MISSING_PRIVILEGES, Kind.INVALID_CANDIDATE);
 
     /** The blockers that only a comparison with a live master shows. */
     private static final Set<Kind> ONLY_WHILE_MASTER_LIVES =
@@ -99,6 +95,17 @@ public final class Candidates {
                     && blockers.stream().allMatch(each -> each.kind().isIgnorable());
         }
 
+        /** Without the blockers that come from the table of {@link Prerequisite}. */
+        public Candidate withoutPrerequisites() {
+            return new Candidate(
+                    server,
+                    blockers.stream()
+                            .filter(each ->
+                                    each.kind() != Kind.UNMET_PREREQUISITE && each.kind() != Kind.DUPLICATE_SERVER_ID)
+                            .toList(),
+                    condition);
+        }
+
         boolean has(Kind kind) {
             return blockers.stream().anyMatch(each -> each.kind() == kind);
         }
@@ -142,6 +149,7 @@ public final class Candidates {
 
     private final RegisteredCluster cluster;
     private final ClusterView view;
+    private final Prerequisites prerequisites;
     private final Request request;
     private final Observations observations;
     private final long millis;
@@ -162,6 +170,7 @@ public final class Candidates {
             long millis) {
         this.cluster = cluster;
         this.view = view;
+        this.prerequisites = new Prerequisites(cluster, view);
         this.request = request;
         this.observations = observations;
         this.millis = millis;
@@ -283,15 +292,31 @@ public final class Candidates {
         return get(server).filter(each -> each.standing() != Standing.EXCLUDED).isPresent();
     }
 
-    /** Whether {@code failover --force} accepts a server that the operator names. Otherwise its relay log is of no use. */
+    /** Whether a forced failover to this server would keep all that it has received. Otherwise its relay log is of no use. */
+    boolean canUseRelayLogOf(HostPort server) {
+        ProbeResult replica = view.get(server);
+        boolean isUsable = isForcedTo(server)
+                ? canBeForced(server) && canDrain(replica)
+                : hasUsableRelayLog(replica) && !prerequisites.rulesOut(Use.ACKS, server);
+        return isUsable && !has(server, Kind.OUT_OF_SERVICE);
+    }
+
+    /** Whether {@code failover --force} accepts a server that the operator names, at whatever cost. */
     boolean canBeForced(HostPort server) {
-        return hasUsableRelayLog(view.get(server)) && !has(server, Kind.OUT_OF_SERVICE);
+        return view.isReachable(server)
+                && view.get(server).server().replicationBlockers().isEmpty()
+                && !has(server, Kind.OUT_OF_SERVICE);
+    }
+
+    /** Whether a replica has applied its relay log, or can do so without delay. */
+    static boolean canDrain(ProbeResult replica) {
+        return !(replica.server().isDelayed() || replica.server().hasApplierError()) || Replicas.isDrained(replica);
     }
 
     /** Whether a replica may be the donor of a rebuild. */
     boolean canBeCopied(HostPort server) {
         return canPassOn(server)
-                && !has(server, Kind.DUPLICATE_SERVER_ID)
+                && !prerequisites.rulesOut(Use.DONOR, server)
                 && !cluster.roles().isOutOfService(server);
     }
 
@@ -311,7 +336,8 @@ public final class Candidates {
     boolean has(HostPort server, Drawback drawback) {
         return switch (drawback) {
             case MAINTENANCE -> cluster.isInMaintenance(server, millis);
-            case DUPLICATE_SERVER_ID -> twinOf(server).isPresent();
+            case DUPLICATE_SERVER_ID -> prerequisites.of(server).stream()
+                    .anyMatch(each -> each.row() == Prerequisite.UNIQUE_IDENTITY);
             case EXCLUDED_BY_READINESS -> !masterProbe.writable()
                     && observations.excluded().contains(server);
         };
@@ -380,6 +406,7 @@ public final class Candidates {
             blockers.add(new Blocker(Kind.NO_PROMOTE, outOfService));
         }
         faults.forEach(fault -> blockers.add(fault.blocker()));
+        unmetPrerequisites(server).filter(each -> !blockers.contains(each)).forEach(blockers::add);
         blockers.addAll(restrictionsOfRequest(server));
         blockers.removeIf(blocker -> isOverridden(blocker.kind(), server));
         boolean isIntentional =
@@ -400,10 +427,16 @@ public final class Candidates {
 
     private boolean isOverridden(Kind blocker, HostPort server) {
         return switch (blocker) {
-            case NO_PROMOTE, ERRANT_TRANSACTIONS -> request.isForced() && server.equals(request.candidate());
+            case NO_PROMOTE, ERRANT_TRANSACTIONS, UNMET_PREREQUISITE -> isForcedTo(server);
+            case REPLICATION_SETTINGS -> isForcedTo(server)
+                    && view.get(server).server().replicationBlockers().isEmpty();
             case WRONG_SOURCE, DUPLICATE_SERVER_ID -> request.isForced();
             default -> request.ignores(blocker);
         };
+    }
+
+    private boolean isForcedTo(HostPort server) {
+        return request.isForced() && server.equals(request.candidate());
     }
 
     /** What the operator has said about this server. */
@@ -444,9 +477,9 @@ public final class Candidates {
         }
         ServerStatus status = probe.server();
         List<Fault> faults = new ArrayList<>();
-        twinOf(server)
-                .ifPresent(twin -> faults.add(new Fault(
-                        Kind.DUPLICATE_SERVER_ID, ServerClauses.duplicateId(twin), Condition.REPLICA_PROBE_FAILED)));
+        prerequisites
+                .twinOf(server)
+                .ifPresent(twin -> faults.add(new Fault(twin.kind(), twin.clause(), Condition.UNMET_PREREQUISITE)));
         if (status.executed().isUnrelatedTo(masterProbe.server().executed())) {
             faults.add(new Fault(Kind.UNRELATED_DATA, ServerClauses.UNRELATED_DATA, Condition.ERRANT_TRANSACTIONS));
         }
@@ -488,24 +521,13 @@ public final class Candidates {
         };
     }
 
-    /** Another server with the same {@code server_id} or {@code server_uuid}. */
-    private Optional<HostPort> twinOf(HostPort server) {
-        String id = view.get(server).server().id();
-        boolean mustBeUnique = cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL && !id.isEmpty();
-        return view.servers().keySet().stream()
-                .filter(other -> mustBeUnique && !other.equals(server))
-                .filter(other -> id.equals(
-                        other.equals(master)
-                                ? idOfMasterFor(server)
-                                : view.get(other).server().id()))
-                .findFirst();
-    }
-
-    /** A replica with the id of a dead master would reuse its GTIDs. A server without a source may be that master, at another address. */
-    private String idOfMasterFor(HostPort server) {
-        return masterProbe.isReachable() || view.get(server).source() == null
-                ? masterProbe.server().id()
-                : view.get(master).history().written().id();
+    /** Except for a duplicate id, which harms replication itself, these are no faults: monitoring does not require them. */
+    private Stream<Blocker> unmetPrerequisites(HostPort server) {
+        return Stream.concat(
+                prerequisites.rulingOut(Use.CANDIDATE, server).map(each -> new Blocker(each.kind(), each.clause())),
+                prerequisites
+                        .upstreamOf(server)
+                        .map(each -> new Blocker(each.kind(), ServerClauses.incompleteSource(each.message()))));
     }
 
     private Optional<Fault> replicationFault(HostPort server) {

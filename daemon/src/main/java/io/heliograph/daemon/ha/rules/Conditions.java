@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param readiness null if this node has none
  * @param handicaps what would keep an automatic failover from finishing its work, without keeping it from starting
  * @param fullServers see {@link ConnectionUsage#conditions}
+ * @param unmetPrerequisites see {@link Prerequisites#conditions}
  * @param demotionAge time since the running switchover or failover began
  */
 public record Conditions(
@@ -43,6 +44,7 @@ public record Conditions(
         @Nullable Readiness readiness,
         List<Blocker> handicaps,
         List<ActiveCondition> fullServers,
+        List<ActiveCondition> unmetPrerequisites,
         Duration demotionAge) {
 
     /** A failover that has not chosen a master after this time is critical, even if it names no blocker. */
@@ -96,6 +98,9 @@ public record Conditions(
         ofReparent()
                 .or(this::ofMaster)
                 .ifPresent(each -> all.add(each.kind() == Condition.SPLIT_BRAIN ? 0 : all.size(), each));
+        all.addAll(unmetPrerequisites.stream()
+                .filter(each -> all.stream().noneMatch(each::isSameAs))
+                .toList());
         if (isCommittingAlone()) {
             all.add(committingAlone());
         }

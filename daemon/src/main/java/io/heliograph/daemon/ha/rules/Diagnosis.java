@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.rules;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.RoleState.Flag;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Prerequisite;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
 import io.heliograph.daemon.ha.explain.Advice;
@@ -233,6 +234,16 @@ public record Diagnosis(
                 && cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL
                 && RejoinCheck.blocker(cluster, view, server).isEmpty()) {
             return explainRejoin(cluster, verdict, server, view);
+        }
+        String skipsStart = view.get(server).server().findings().get(Prerequisite.REPLICATION_AT_STARTUP);
+        if (condition == Condition.REPLICATION_STOPPED
+                && skipsStart != null
+                && !Replicas.isReceiverStarted(view.get(server))
+                && !Replicas.isApplierRunning(view.get(server))) {
+            boolean canRejoin = !cluster.roles().has(server, Flag.REJOIN)
+                    && RejoinCheck.blocker(cluster, view, server).isEmpty();
+            return shown(
+                    verdict, Advice.startAfterRestart(skipsStart), canRejoin ? Commands.rejoin(alias, server) : "");
         }
         if (condition == Condition.UNREACHABLE_MASTER
                 && Membership.isMasterDead(server, Membership.knownFromLog(cluster), view)) {

@@ -241,14 +241,14 @@ final class Failover {
                 && !Replicas.contains(replica, round.at(source))) {
             return await(server, ServerClauses.receivingFrom(source));
         }
-        boolean isRelayLogExpendable = !replicas.canBeForced(server)
+        boolean isRelayLogExpendable = !replicas.canUseRelayLogOf(server)
                 && candidates.stream().anyMatch(other -> Replicas.contains(round.at(other), replica));
         if (Replicas.isApplierRunning(replica) || isRelayLogExpendable) {
             return Round.run(
                     server, new Operation.StopReceiver(reparent.baseline().isAsynchronous()));
         }
         // with both threads stopped, MariaDB would discard the relay log
-        boolean isNeeded = replicas.canBeForced(server)
+        boolean isNeeded = replicas.canUseRelayLogOf(server)
                 && (!mayLoseData() || round.attempt().errorOf(server).isEmpty())
                 && !(mayLoseData() && round.hasTakenLongerThan(RESCUE_TIMEOUT));
         return isNeeded ? Round.run(server, new Operation.StartApplier()) : List.of();
@@ -466,8 +466,9 @@ final class Failover {
     private boolean hasEverything(HostPort server) {
         List<HostPort> semiSyncReplicas = isAutomatic() ? semiSyncReplicas() : List.of();
         return members.stream()
-                .filter(other ->
-                        semiSyncReplicas.isEmpty() || semiSyncReplicas.contains(other) || replicas.canBeForced(other))
+                .filter(other -> semiSyncReplicas.isEmpty()
+                        || semiSyncReplicas.contains(other)
+                        || replicas.canUseRelayLogOf(other))
                 .allMatch(other -> Replicas.contains(round.at(server), round.at(other))
                         || (server.equals(master) && isAheadOnlyByErrant(other)));
     }
@@ -538,11 +539,16 @@ final class Failover {
         if (Replicas.isDrained(round.at(server))) {
             return List.of();
         }
+        if (!Candidates.canDrain(round.at(server))) {
+            return reparent.has(Reparent.Fact.DISCARDS_RELAY_LOG)
+                    ? List.of()
+                    : Round.await(server, ServerClauses.CANNOT_APPLY_RELAY_LOG, forceAnyReplica());
+        }
         if (!Replicas.isApplierRunning(round.at(server))) {
             return startApplier(server);
         }
         List<HostPort> idle = reachableReplicas()
-                .filter(other -> replicas.canBeForced(other) && Replicas.isDrained(round.at(other)))
+                .filter(other -> replicas.canUseRelayLogOf(other) && Replicas.isDrained(round.at(other)))
                 .toList();
         HostPort instead = ranking.best(
                         idle.stream().filter(replicas::canPassOn).toList())
@@ -652,7 +658,10 @@ final class Failover {
     }
 
     private String forceAnyReplica() {
-        return ranking.best(reachableReplicas().filter(replicas::canBeForced).toList())
+        return ranking.best(
+                        reachableReplicas().filter(replicas::canUseRelayLogOf).toList())
+                .or(() -> ranking.best(
+                        reachableReplicas().filter(replicas::canBeForced).toList()))
                 .map(this::force)
                 .orElse(abortIfMasterIsBack());
     }

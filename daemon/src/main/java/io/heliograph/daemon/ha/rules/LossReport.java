@@ -44,7 +44,7 @@ final class LossReport {
 
     /** What the new master lacks, as far as any node has seen; empty if nothing is lost. */
     String describe(HostPort candidate) {
-        ServerStatus promoted = round.at(candidate).server();
+        ServerStatus promoted = round.at(candidate).server().withoutRelayLog();
         GtidSet lost = round.loss().transactions(promoted);
         for (HostPort server : round.view().reachable()) {
             lost = lost.union(round.at(server)
@@ -69,6 +69,9 @@ final class LossReport {
                     .orElse(TimelineText.lostWithoutFence(
                             round.loss().millis(promoted).map(DataLoss::seconds).orElse(null))));
         }
+        new Prerequisites(round.cluster(), round.view())
+                .hidingLossOn(candidate)
+                .forEach(each -> parts.add(TimelineText.lostUnseen(each.server(), each.finding())));
         return String.join("; ", parts);
     }
 

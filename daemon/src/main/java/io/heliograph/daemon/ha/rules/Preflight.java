@@ -7,6 +7,7 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.Prerequisite.Use;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.PreflightText;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Decides, from the status of the servers, whether a switchover or manual failover may begin, and with which candidate. */
@@ -87,6 +89,32 @@ public final class Preflight {
         return blockers.stream().distinct().toList();
     }
 
+    /** What a forced failover overrides for its candidate, and the violations of both masters that block nothing. */
+    public List<String> warnings() {
+        HostPort to = candidate;
+        if (to == null) {
+            return List.of();
+        }
+        List<String> warnings = new ArrayList<>();
+        if (request.isForced()) {
+            candidatesFor(Request.failover(to, false, "")).get(to).stream()
+                    .flatMap(replica -> replica.blockers().stream())
+                    .forEach(each -> warnings.add(PreflightText.overridden(to, each.message())));
+        }
+        if (discardsRelayLog(to)) {
+            warnings.add(PreflightText.discardsRelayLog(to));
+        }
+        Prerequisites prerequisites = new Prerequisites(cluster, view);
+        Stream.concat(prerequisites.rulingOut(Use.NO_LOSS, from), prerequisites.of(to).stream())
+                .filter(each -> !each.rulesOut(Use.CANDIDATE))
+                .forEach(each -> warnings.add(each.message()));
+        return warnings;
+    }
+
+    private boolean discardsRelayLog(HostPort to) {
+        return request.isForced() && !Candidates.canDrain(at(to));
+    }
+
     private void check(@Nullable HostPort to) {
         if (cluster.isDemoting()
                 && !Objects.requireNonNull(cluster.reparentOrNull()).isFailover()) {
@@ -133,7 +161,8 @@ public final class Preflight {
         }
         return candidates.all().stream()
                 .filter(each -> candidates.canBeForced(each.server()))
-                .min(Comparator.comparing(each -> each.has(Kind.NO_PROMOTE)))
+                .min(Comparator.comparing((Candidate each) -> !candidates.canUseRelayLogOf(each.server()))
+                        .thenComparing(each -> each.has(Kind.NO_PROMOTE)))
                 .map(each -> Commands.forceFailover(cluster.alias(), each.server()))
                 .orElse("");
     }
@@ -362,7 +391,11 @@ public final class Preflight {
         for (ProbeResult other : view.servers().values()) {
             seen = seen.union(other.server().retrieved().subtract(other.errant()));
         }
-        return seen.subtract(at(to).server().retrieved()).size();
+        return seen.subtract(
+                        discardsRelayLog(to)
+                                ? at(to).server().executed()
+                                : at(to).server().retrieved())
+                .size();
     }
 
     private ProbeResult at(HostPort server) {
@@ -400,6 +433,7 @@ public final class Preflight {
                         Replicas.runningAppliers(view),
                         ""),
                 request.reason());
+        reparent = discardsRelayLog(to) ? reparent.with(Reparent.Fact.DISCARDS_RELAY_LOG) : reparent;
         return request.skipsHooks()
                 ? reparent.with(Reparent.Fact.SKIPS_HOOKS)
                         .with(List.of(new Step(millis, Step.Type.HOOK, TimelineText.HOOKS_SKIPPED)))

@@ -243,6 +243,10 @@ final class Publication {
                 && !round.roles().needsPurged(server, master)
                 && (state.has(server, Flag.MEMBER)
                         || SemiSyncSet.isAdmissible(
-                                cluster, state, server, replica, round.now().millis()));
+                                cluster,
+                                state,
+                                server,
+                                round.view(),
+                                round.now().millis()));
     }
 }

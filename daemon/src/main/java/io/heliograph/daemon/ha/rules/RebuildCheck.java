@@ -10,6 +10,7 @@ import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.Prerequisite;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.PreflightText;
@@ -190,7 +191,10 @@ public final class RebuildCheck {
         if (facts(server).isEmpty()) {
             return cannotBeInspected(server);
         } else if (twin.isPresent()) {
-            return blocker(Kind.DUPLICATE_SERVER_ID, server, ServerClauses.duplicateId(twin.get()));
+            return blocker(
+                    Kind.DUPLICATE_SERVER_ID,
+                    server,
+                    Prerequisite.UNIQUE_IDENTITY.explain(ServerClauses.duplicateId(twin.get())));
         } else if (!status.replicationBlockers().isEmpty()) {
             return blocker(Candidates.kindOfSettings(status), server, ServerClauses.all(status.replicationBlockers()));
         }

@@ -7,6 +7,7 @@ import io.heliograph.command.RoleState.Protection;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Operation.Acks;
+import io.heliograph.daemon.db.Prerequisite.Use;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Now;
@@ -90,7 +91,7 @@ final class SemiSyncSet {
             if (isDirect(server) && replica.server().maySendAcks()) {
                 // a non-member that sends ACKs can have the only copy of a write: add it, and end the protection
                 next = next.with(server, Flag.MEMBER, Flag.UNVERIFIED).unprotected();
-            } else if (willReceive && isAdmissible(cluster, next, server, replica, now.millis())) {
+            } else if (willReceive && isAdmissible(cluster, next, server, view, now.millis())) {
                 next = next.with(server, Flag.MEMBER);
             }
         }
@@ -121,23 +122,26 @@ final class SemiSyncSet {
 
     /** Whether a reachable server should send ACKs, and could pass on what it acknowledges. */
     static boolean isAdmissible(
-            RegisteredCluster cluster, RoleState state, HostPort server, ProbeResult replica, long millis) {
-        return isWanted(cluster, state, server, millis)
+            RegisteredCluster cluster, RoleState state, HostPort server, ClusterView view, long millis) {
+        ProbeResult replica = view.get(server);
+        return isWanted(cluster, state, server, view, millis)
                 && replica.server().supportsSemiSync()
                 && replica.errant().isEmpty()
                 && !Replicas.isPromoted(replica)
                 && Candidates.hasUsableRelayLog(replica);
     }
 
-    private static boolean isWanted(RegisteredCluster cluster, RoleState state, HostPort server, long millis) {
+    private static boolean isWanted(
+            RegisteredCluster cluster, RoleState state, HostPort server, ClusterView view, long millis) {
         return cluster.policy().semiSync().servers().contains(server)
                 && !cluster.isInMaintenance(server, millis)
                 && !state.has(server, Flag.ERRANT)
-                && !state.isOutOfService(server);
+                && !state.isOutOfService(server)
+                && !new Prerequisites(cluster, view).rulesOut(Use.ACKS, server);
     }
 
     private boolean isWanted(HostPort server) {
-        return isWanted(cluster, state, server, now.millis());
+        return isWanted(cluster, state, server, view, now.millis());
     }
 
     /** What the replica side of semi-sync should be on a server. A member that is to leave keeps its ACKs while the master needs them. */
@@ -159,7 +163,8 @@ final class SemiSyncSet {
     /** Whether enough other members, none of them in maintenance, send ACKs. A lost connection does not matter: the master may be dead. */
     static boolean hasReplacement(RegisteredCluster cluster, ClusterView view, HostPort server, long millis) {
         return cluster.roles().members().stream()
-                        .filter(other -> !other.equals(server) && isWanted(cluster, cluster.roles(), other, millis))
+                        .filter(other ->
+                                !other.equals(server) && isWanted(cluster, cluster.roles(), other, view, millis))
                         .map(view::get)
                         .filter(other -> cluster.master().address().equals(other.source())
                                 && Replicas.isReceiverStarted(other)

@@ -2,8 +2,10 @@ package io.heliograph.daemon.ha.rules;
 
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.Monitoring;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Prerequisite.Use;
 import io.heliograph.daemon.db.RoleSettings;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.PreflightText;
@@ -12,6 +14,7 @@ import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.rules.Prerequisites.Violation;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
@@ -29,6 +32,7 @@ public final class SetupCheck {
     private final RegisteredCluster cluster;
     private final ClusterSettings next;
     private final ClusterView view;
+    private final Prerequisites prerequisites;
     private final HostPort master;
     private final ServerStatus source;
     private final List<HostPort> ackReplicas = new ArrayList<>();
@@ -46,6 +50,10 @@ public final class SetupCheck {
         this.view = view;
         this.master = cluster.master().address();
         this.source = status(master);
+        this.prerequisites = new Prerequisites(
+                cluster.withMonitoring(new Monitoring(next.kind(), next.servers(), List.of()))
+                        .withPolicy(next.policy()),
+                view);
         for (HostPort server : view.reachable()) {
             ServerStatus status = status(server);
             if (status.isWritable()
@@ -67,6 +75,47 @@ public final class SetupCheck {
             problems.add(Blocker.about(
                     Blocker.Kind.REPLICATION_SETTINGS, master, ServerClauses.SEMI_SYNC_WITH_MAX_DATA_LOSS));
         }
+        checkPrerequisites();
+    }
+
+    private void checkPrerequisites() {
+        boolean hasCandidate = view.reachable().stream().anyMatch(this::isCandidate);
+        boolean lacksAcks = problems.stream().anyMatch(each -> each.kind() == Blocker.Kind.ASYNCHRONOUS);
+        for (Violation violation : prerequisites.relevant()) {
+            HostPort server = violation.server();
+            boolean isRefused =
+                    switch (violation.row().setup()) {
+                        case REFUSED -> violation.rulesOut(Use.CANDIDATE)
+                                || server.equals(master)
+                                || isCandidate(server);
+                        case NEEDS_ONE_CANDIDATE -> !hasCandidate || lacksAcks;
+                        case WARNS -> false;
+                    };
+            boolean isNew = !isAccepted(cluster, next, server)
+                    || (Candidates.isNoPromote(cluster, server) && isCandidate(server));
+            if (isRefused && isNew) {
+                problems.add(violation.toBlocker());
+            } else {
+                warnings.add(violation.message());
+            }
+        }
+    }
+
+    /** As far as the requested settings and the prerequisites tell. */
+    private boolean isCandidate(HostPort server) {
+        return !server.equals(master)
+                && !Candidates.isNoPromote(prerequisites.cluster(), server)
+                && !prerequisites.rulesOut(Use.CANDIDATE, server)
+                && prerequisites.upstreamOf(server).findAny().isEmpty();
+    }
+
+    private boolean maySendAcks(HostPort server) {
+        return !prerequisites.rulesOut(Use.ACKS, server);
+    }
+
+    /** A replica that sends ACKs despite a violation does not count, because it will leave the semi-sync set. */
+    private int ackCount() {
+        return (int) ackReplicas.stream().filter(this::maySendAcks).count();
     }
 
     /**
@@ -109,12 +158,12 @@ public final class SetupCheck {
         int needed = requiredAcks() + 1;
         List<HostPort> spare = replicas.stream()
                 .filter(server ->
-                        !ackReplicas.contains(server) && status(server).supportsSemiSync())
+                        !ackReplicas.contains(server) && status(server).supportsSemiSync() && maySendAcks(server))
                 .filter(server -> awaitsRejoin(cluster, next, view.get(server))
                         || (master.equals(view.get(server).source()) && Candidates.hasUsableRelayLog(view.get(server))))
                 .toList();
         // an operator who has set semi-sync up may have left replicas out on purpose
-        boolean takesAll = (!isOn && !source.isSemiSyncMaster()) || ackReplicas.size() < needed;
+        boolean takesAll = (!isOn && !source.isSemiSyncMaster()) || ackCount() < needed;
         RegisteredCluster planned = cluster.withPolicy(next.policy());
         spare.stream()
                 .filter(server -> !Candidates.isNoPromote(planned, server)
@@ -122,14 +171,14 @@ public final class SetupCheck {
                 .forEach(ackReplicas::add);
         spare.stream()
                 .filter(server -> Candidates.isNoPromote(planned, server))
-                .limit(Math.max(0, needed - ackReplicas.size()))
+                .limit(Math.max(0, needed - ackCount()))
                 .forEach(ackReplicas::add);
-        if (ackReplicas.size() >= needed) {
+        if (ackCount() >= needed) {
             return;
         }
 
         if (isOn) {
-            warnings.add(PreflightText.tooFewToStayProtected(ackReplicas.size(), needed));
+            warnings.add(PreflightText.tooFewToStayProtected(ackCount(), needed));
             return;
         }
         String advice = replicas.stream()
@@ -138,8 +187,7 @@ public final class SetupCheck {
                 .findFirst()
                 .map(server -> PreflightText.startOrRepair(server))
                 .orElse(PreflightText.ACCEPT_DATA_LOSS);
-        problems.add(
-                new Blocker(Blocker.Kind.ASYNCHRONOUS, PreflightText.tooFewAcks(ackReplicas.size(), needed, advice)));
+        problems.add(new Blocker(Blocker.Kind.ASYNCHRONOUS, PreflightText.tooFewAcks(ackCount(), needed, advice)));
     }
 
     /** Whether a server needs timeouts that the leader will never set: a delayed MariaDB replica would lose its relay log. */
@@ -200,7 +248,7 @@ public final class SetupCheck {
         if (status.sources().isEmpty()) {
             return settings;
         }
-        if (ackReplicas.contains(server) && !status.isAcknowledging()) {
+        if (ackReplicas.contains(server) && maySendAcks(server) && !status.isAcknowledging()) {
             settings.add(status.semiSyncVariable(false, "enabled") + " = 1");
         }
         settings.addAll(new RoleSettings(status).replicaAssignments(Operation.Acks.UNCHANGED, true));

@@ -137,10 +137,10 @@ public final class AdminConnections implements AutoCloseable {
         return withoutLock(server, admin -> admin::enabledEvents);
     }
 
-    /** Carries out {@link Call.ReadMissingPrivileges}, on a connection of its own. */
+    /** Carries out {@link Call.ReadMissingPrivileges}, on a connection of its own. Also reads the filters of the binary log. */
     public Outcome<MissingPrivileges> missingPrivileges(HostPort server) {
         return withoutLock(server, admin -> () -> {
-            admin.status();
+            admin.statusWithBinlogFilters();
             return admin.missingPrivileges(false);
         });
     }

@@ -4,6 +4,7 @@ import static io.heliograph.daemon.db.client.ServerRequest.outcomeOf;
 
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.db.CopyFacts;
+import io.heliograph.daemon.db.Filters;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.OptionFile;
 import io.heliograph.daemon.db.Outcome;
@@ -25,6 +26,8 @@ import io.heliograph.daemon.ha.model.Checklist.Need;
 import io.heliograph.daemon.ha.model.Checklist.State;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.rules.Prerequisites;
+import io.heliograph.daemon.ha.rules.Prerequisites.Violation;
 import io.heliograph.daemon.ha.rules.Request;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.kv.ServerText;
@@ -108,7 +111,7 @@ public final class Doctor {
         final Set<String> gaps = new LinkedHashSet<>();
         List<String> semiSyncPlugins = List.of();
         boolean clonePlugin;
-        boolean syncBinlog;
+        boolean flushCommits;
 
         @Nullable
         String writableReplicaId;
@@ -118,7 +121,7 @@ public final class Doctor {
                     List.copyOf(accounts),
                     semiSyncPlugins,
                     clonePlugin,
-                    syncBinlog,
+                    flushCommits,
                     writableReplicaId,
                     List.copyOf(gaps));
         }
@@ -242,6 +245,7 @@ public final class Doctor {
                     checkReplicationUser(connections);
                     checkSettings(connections);
                     checkOperations(connections);
+                    checkPrerequisites(connections);
                     describeNewServer(connections);
                     if (rebuilds != LoginCheck.Rebuilds.NEVER) {
                         checkRebuild(connections);
@@ -673,7 +677,6 @@ public final class Doctor {
             boolean allowsNoDataLoss = cluster.policy().maxDataLossMillis() == 0;
             ServerStatus source = connections.get(master).last();
 
-            boolean commitsWithoutAcks = !cluster.policy().isLossless() && source.fencingAcks() == 0;
             boolean runsEvents =
                     queryMaster(connections, admin -> admin::runsEvents).orElse(false);
             for (HostPort server : servers) {
@@ -700,14 +703,7 @@ public final class Doctor {
                 }
                 optionFiles.put(server, OptionFile.of(status, source, allowsNoDataLoss, isPromotable, runsEvents));
                 checkSettings(server, status, isPromotable);
-                if (isPromotable && commitsWithoutAcks && status.truncatesAfterCrash()) {
-                    add(
-                            server,
-                            Need.SWITCHOVER,
-                            State.WARNING,
-                            "was started with init_rpl_role = SLAVE: as a master without semi-sync, it can discard acknowledged"
-                                    + " writes after a crash; remove that from its option file (this warning lasts until its next restart)");
-                }
+
                 // the preflight checks report only that such a server does not replicate
                 GtidSet errant = status.errantComparedTo(source);
                 if (connections.statuses().containsKey(master)
@@ -720,18 +716,7 @@ public final class Doctor {
                             State.WARNING,
                             "has errant transactions: " + errant + "; save them, then rebuild the server");
                 }
-                if (allowsNoDataLoss
-                        && isPromotable
-                        && outcomeOf(connections.get(server)::defersBinlogSync)
-                                .result()
-                                .orElse(false)) {
-                    add(
-                            server,
-                            Need.AUTO_FAILOVER,
-                            State.WARNING,
-                            "should have sync_binlog = 1, to survive a power failure");
-                    needs(server).syncBinlog = true;
-                }
+                needs(server).flushCommits = (isPromotable || server.equals(master)) && !status.flushesCommits();
             }
         }
 
@@ -884,6 +869,28 @@ public final class Doctor {
             } else if (readiness instanceof Readiness.Ready ready) {
                 ready.warnings().forEach(each -> add(null, Need.AUTO_FAILOVER, State.WARNING, each));
             }
+        }
+
+        /** Adds the violations that refuse no command. */
+        private void checkPrerequisites(PreflightServers connections) {
+            List<Violation> violations = new Prerequisites(cluster, planner.view(cluster, connections)).relevant();
+            for (Violation each : violations) {
+                // the readiness has listed it for the whole cluster
+                checks.remove(new Check(null, Need.AUTO_FAILOVER, State.WARNING, each.message()));
+                if (!isListed(each.server(), each.clause())) {
+                    add(each.server(), Need.AUTO_FAILOVER, State.WARNING, each.clause());
+                }
+            }
+            connections.statuses().forEach((server, status) -> {
+                if (!Filters.isBinaryLogKnown(status)) {
+                    add(
+                            server,
+                            Need.AUTO_FAILOVER,
+                            State.UNKNOWN,
+                            "the filters of its binary log could not be read; that needs the privilege "
+                                    + status.flavor().binaryLogPrivilege());
+                }
+            });
         }
 
         private boolean isListed(@Nullable HostPort server, String message) {

@@ -25,15 +25,26 @@ final class PreflightServers implements AutoCloseable {
     private final Map<HostPort, MySqlInspector> connections = new HashMap<>();
     private final Map<HostPort, Outcome<ServerStatus>> outcomes = new LinkedHashMap<>();
 
-    /** Probes the servers in parallel, and waits for them. */
-    PreflightServers(List<HostPort> servers, Function<HostPort, MySqlInspector> connect, Executor threads) {
+    /**
+     * Probes the servers in parallel, and waits for them.
+     *
+     * @param readsBinlogFilters see {@link MySqlInspector#statusWithBinlogFilters}
+     */
+    PreflightServers(
+            List<HostPort> servers,
+            Function<HostPort, MySqlInspector> connect,
+            boolean readsBinlogFilters,
+            Executor threads) {
         Map<HostPort, CompletableFuture<Outcome<ServerStatus>>> probes = new LinkedHashMap<>();
         for (HostPort server : servers) {
             MySqlInspector admin = connect.apply(server);
             connections.put(server, admin);
             probes.put(
                     server,
-                    CompletableFuture.supplyAsync(() -> ServerRequest.outcomeOf(admin::status), threads)
+                    CompletableFuture.supplyAsync(
+                                    () -> ServerRequest.outcomeOf(
+                                            readsBinlogFilters ? admin::statusWithBinlogFilters : admin::status),
+                                    threads)
                             .completeOnTimeout(
                                     Outcome.failed(Outcome.State.UNREACHABLE, "no response in time"),
                                     TIMEOUT.toMillis(),

@@ -109,8 +109,15 @@ public final class ReparentPlanner {
     }
 
     PreflightServers connect(RegisteredCluster cluster) {
+        return connect(cluster, true);
+    }
+
+    private PreflightServers connect(RegisteredCluster cluster, boolean readsBinlogFilters) {
         return new PreflightServers(
-                cluster.monitoring().orElseThrow().servers(), server -> admin(cluster, server), threads);
+                cluster.monitoring().orElseThrow().servers(),
+                server -> admin(cluster, server),
+                readsBinlogFilters,
+                threads);
     }
 
     private MySqlInspector admin(RegisteredCluster cluster, HostPort server) {
@@ -127,7 +134,7 @@ public final class ReparentPlanner {
      * @param blockers empty if the operation can begin
      * @param lostTransactions for a failover, how many transactions this node saw on the master or a replica that the candidate has not
      *     received. The failover may still fetch some of them from another replica
-     * @param warnings one for each replica that could not be checked
+     * @param warnings the {@link Preflight#warnings}, and one for each replica that could not be checked
      */
     public record Plan(
             @Nullable Reparent reparent,
@@ -200,7 +207,7 @@ public final class ReparentPlanner {
                     Kind.MISSING_LOGIN,
                     "this node has no MySQL login; set topology.mysql in its configuration");
         }
-        try (PreflightServers servers = connect(cluster)) {
+        try (PreflightServers servers = connect(cluster, !request.isFailover())) {
             return check(cluster, request, allowedUsers, servers);
         } catch (ServerError | IOException e) {
             return blocked(cluster, Kind.PROBE_FAILED, "a query failed during the checks: " + e.getMessage());
@@ -244,7 +251,7 @@ public final class ReparentPlanner {
         }
     }
 
-    private ClusterView view(RegisteredCluster cluster, PreflightServers servers) {
+    ClusterView view(RegisteredCluster cluster, PreflightServers servers) {
         return Replicas.view(
                 cluster,
                 ClusterView.Basis.PREFLIGHT,
@@ -349,7 +356,7 @@ public final class ReparentPlanner {
         Candidates candidates = Candidates.forSwitchover(planned, view, AFTER_ALL_MAINTENANCE);
         for (HostPort address : next.servers()) {
             ServerStatus status = statuses.get(address);
-            if (accepted.contains(address)) {
+            if (accepted.contains(address) || view.isAlias(address)) {
                 continue;
             }
             if (status == null) {
@@ -361,7 +368,9 @@ public final class ReparentPlanner {
             }
             Consumer<String> report =
                     reason -> problems.add(Blocker.about(Candidates.kindOfSettings(status), address, reason));
-            Candidate candidate = candidates.get(address).orElse(null);
+            // SetupCheck judges the prerequisites
+            Candidate candidate =
+                    candidates.get(address).map(Candidate::withoutPrerequisites).orElse(null);
             if (candidate == null || noPromote.contains(address)) {
                 status.replicationBlockers().forEach(report);
                 if (candidate == null || status.isSemiSyncReplica()) {
@@ -393,7 +402,9 @@ public final class ReparentPlanner {
         }
         if (isAsync
                 && accepted.isEmpty()
-                && candidates.all().stream().noneMatch(each -> each.isEligible() || each.isIgnorable())) {
+                && candidates.all().stream()
+                        .map(Candidate::withoutPrerequisites)
+                        .noneMatch(each -> each.isEligible() || each.isIgnorable())) {
             problems.add(new Blocker(Kind.NO_CANDIDATE, "no replica can be promoted"));
         }
         if (!view.isReachable(master)) {
@@ -507,14 +518,7 @@ public final class ReparentPlanner {
      */
     private Optional<Blocker> testReplication(PreflightServers servers, HostPort from, HostPort to, boolean mustCatchUp)
             throws ServerError, IOException {
-        String filter = servers.get(from).binlogFilter();
-        if (!filter.isEmpty()) {
-            return Optional.of(new Blocker(
-                    Kind.BINLOG_FILTER,
-                    from,
-                    from + " filters its binary log (binlog_do_db, binlog_ignore_db): " + filter,
-                    ""));
-        }
+
         String events = servers.get(to).eventBlocker(servers.get(from));
         if (!events.isEmpty()) {
             return Optional.of(new Blocker(Kind.EVENT_SCHEDULER_OFF, to, events, ""));
@@ -603,12 +607,13 @@ public final class ReparentPlanner {
         if (!request.isFailover() && blockers.isEmpty() && to != null) {
             blockers = testReplication(servers, from, to, true).stream().toList();
         }
-        List<String> warnings = servers.outcomes().keySet().stream()
+        List<String> warnings = new ArrayList<>(preflight.warnings());
+        servers.outcomes().keySet().stream()
                 .filter(server -> !server.equals(from) && !servers.statuses().containsKey(server))
                 .filter(server -> !cluster.roles().isOutOfService(server))
                 .map(server -> PreflightText.cannotBeRepointed(
                         server, servers.outcome(server).message()))
-                .toList();
+                .forEach(warnings::add);
         return new Plan(
                 preflight.reparent(), to, cluster.revision().value(), blockers, preflight.lostTransactions(), warnings);
     }

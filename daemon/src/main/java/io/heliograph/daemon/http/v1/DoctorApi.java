@@ -150,7 +150,7 @@ public record DoctorApi(LocalNode node, LiveController controller) {
                 .set("privileges", Json.array(each.privileges())));
         json.set("semiSyncPlugins", Json.array(needs.semiSyncPlugins()));
         json.put("clonePlugin", needs.clonePlugin());
-        json.put("syncBinlog", needs.syncBinlog()).put("writableReplicaId", needs.writableReplicaId());
+        json.put("flushCommits", needs.flushCommits()).put("writableReplicaId", needs.writableReplicaId());
         return json.set("gaps", Json.array(needs.gaps()));
     }
 

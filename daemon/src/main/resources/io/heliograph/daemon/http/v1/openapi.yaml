@@ -1073,7 +1073,7 @@ components:
                   additionalProperties: false
               semiSyncPlugins: { type: array, items: { type: string, enum: [source, replica, master, slave] }, description: The plugins to install. }
               clonePlugin: { type: boolean, description: Whether the clone plugin must be installed. }
-              syncBinlog: { type: boolean, description: Whether it needs sync_binlog = 1. }
+              flushCommits: { type: boolean, description: Whether it needs sync_binlog = 1 and innodb_flush_log_at_trx_commit = 1. }
               writableReplicaId: { type: [string, "null"], description: Its server_id or server_uuid if it is a replica that accepts writes. }
               gaps: { type: array, items: { type: string }, description: Why it may lack more. }
               options:
@@ -1081,7 +1081,7 @@ components:
                 description: Settings for its option file; empty if it cannot be probed.
                 items: { type: object, properties: { name: { type: string }, value: { type: [string, "null"] } }, required: [name, value], additionalProperties: false }
               restartFor: { type: array, items: { type: string }, description: The settings among them that need a restart. }
-            required: [server, accounts, semiSyncPlugins, clonePlugin, syncBinlog, writableReplicaId, gaps, options, restartFor]
+            required: [server, accounts, semiSyncPlugins, clonePlugin, flushCommits, writableReplicaId, gaps, options, restartFor]
             additionalProperties: false
         newServer:
           description: What a server that does not replicate yet needs, before it can be added and rebuilt. The fields are those of a listed server.
@@ -1090,7 +1090,7 @@ components:
             accounts: *accountsToCreate
             semiSyncPlugins: { type: array, items: { type: string } }
             clonePlugin: { type: boolean }
-            syncBinlog: { const: false }
+            flushCommits: { const: false }
             writableReplicaId: { type: "null" }
             gaps: { type: array, items: { type: string } }
             hasSuperReadOnly: { description: Whether the servers have that variable., type: boolean }
@@ -1355,7 +1355,7 @@ components:
       properties:
         name:
           enum: [unmonitored, unsupported-database, missing-login, switchover-running, no-candidate, invalid-candidate, possible-data-loss,
-            master-reachable, master-unreachable, master-read-only, writes-blocked, binlog-filter, privileged-client, no-promote, maintenance,
+            master-reachable, master-unreachable, master-read-only, writes-blocked, unmet-prerequisite, privileged-client, no-promote, maintenance,
             duplicate-server-id, unrelated-data, wrong-source, replication-stopped, replica-lagging, errant-transactions,
             suspected-errant-transactions, event-scheduler-off, replication-test-failed, purged-transactions, probe-failed, identity-changed,
             replication-settings, missing-plugin, missing-privileges, unsupported-version, older-version, paused, cooldown, failover-limit, unprotected, hook-veto, asynchronous,

@@ -92,7 +92,7 @@ class CandidatesTest {
     void when_a_replica_has_the_id_of_another_one_then_it_is_blocked() {
         view.put(OTHER, replica("three", WRITTEN, 0));
         view.put(HostPort.parse("db4:3306"), replica("two", WRITTEN, 0));
-        expect(at -> at, "has the same server_id or server_uuid as db4:3306", Condition.REPLICA_PROBE_FAILED);
+        expect(at -> at, "has the same server_id or server_uuid as db4:3306", Condition.UNMET_PREREQUISITE);
     }
 
     @Test

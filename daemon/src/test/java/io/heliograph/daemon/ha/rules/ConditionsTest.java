@@ -61,7 +61,8 @@ class ConditionsTest {
 
     private static ClusterStatus status(
             RegisteredCluster cluster, Diagnosis diagnosis, Readiness readiness, int seconds) {
-        return new Conditions(cluster, diagnosis, readiness, List.of(), List.of(), Duration.ofSeconds(seconds))
+        return new Conditions(
+                        cluster, diagnosis, readiness, List.of(), List.of(), List.of(), Duration.ofSeconds(seconds))
                 .status(ClusterStatus.INITIAL, Instant.EPOCH, condition -> condition);
     }
 

@@ -217,7 +217,7 @@ class ReparentPlannerTest {
     @Test
     void when_the_binary_log_is_filtered_then_the_switchover_is_blocked() {
         one.variables.put("binlog_do_db", "shop");
-        assertThat(kinds(switchover(two))).containsExactly(Kind.BINLOG_FILTER);
+        assertThat(kinds(switchover(two))).containsExactly(Kind.UNMET_PREREQUISITE);
     }
 
     @Test
@@ -294,7 +294,7 @@ class ReparentPlannerTest {
             assertThat(blocker.server()).isEqualTo(three.address());
             assertThat(blocker.command()).endsWith("--candidate " + two.address() + " --force");
         });
-        assertThat(kinds(failover(three, true))).containsExactly(Kind.REPLICATION_SETTINGS);
+        assertThat(kinds(failover(three, true))).isEmpty();
 
         Plan plan = failover(two, true);
 

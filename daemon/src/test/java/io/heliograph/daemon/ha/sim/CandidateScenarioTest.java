@@ -32,14 +32,17 @@ class CandidateScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
-    void when_only_replicas_with_the_same_server_id_have_the_last_writes_then_they_pass_them_on(String version) {
+    void when_only_replicas_with_the_same_server_id_have_the_last_writes_then_they_are_no_donors(String version) {
         startWithTwins(Setup.semiSync(version, 4));
         sim.db(3).setReceiveLag(1_000);
         sim.run(2_000);
+        assertThat(ready().warnings()).anyMatch(each -> each.contains("cannot pass transactions on"));
 
         db1.kill();
 
-        expectMaster(sim.db(3));
+        expectNoPromotion(15_000);
+        heliograph("failover orders --force");
+        expectFailover();
         assertThat(sim.safety.lostWrites()).isZero();
     }
 

@@ -27,7 +27,8 @@
 #               or none
 #
 # With --reparent, one more application writes directly to the server that is the master when a scenario begins, also while that server
-# is cut off. The run prints the outage for each kind of failure, and the last line ends with "longest-loss=… split-brain=0 thawed=…".
+# is cut off. With --async, it avoids a master whose data centre is cut off, because nothing would fence that master.
+# The run prints the outage for each kind of failure, and the last line ends with "longest-loss=… split-brain=0 thawed=…".
 #
 #   longest-loss  longest time between the first and the last acknowledged row that one failover lost
 #   split-brain   rows that another server acknowledged after the new master had acknowledged its first; not those that were sent

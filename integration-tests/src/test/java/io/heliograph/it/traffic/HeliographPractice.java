@@ -44,6 +44,9 @@ final class HeliographPractice implements Practice {
     /** After this time without a quorum, a node blanks its keys. The promotion script waits longer than this for an isolated data centre. */
     static final Duration BLANK_WITHOUT_QUORUM = Duration.ofSeconds(4);
 
+    /** The same in an asynchronous cluster, where the proxies must stop its writes within {@link #MAX_DATA_LOSS}. */
+    private static final Duration EARLY_BLANK_WITHOUT_QUORUM = Duration.ofSeconds(3);
+
     /** Of an asynchronous cluster. */
     static final Duration MAX_DATA_LOSS = Duration.ofSeconds(5);
 
@@ -126,6 +129,7 @@ final class HeliographPractice implements Practice {
                         "hooks: { pre-rebuild: %s%s }%n%s"
                                 .formatted(rebuildHooks.saveErrant(), rebuild, Files.readString(file)));
             }
+            Duration blankAfter = reparents && allowsDataLoss ? EARLY_BLANK_WITHOUT_QUORUM : BLANK_WITHOUT_QUORUM;
             // the list of stores is the last section of the file
             Files.writeString(
                     file,
@@ -134,9 +138,7 @@ final class HeliographPractice implements Practice {
                     """
                             .formatted(
                                     centre.consul().url(),
-                                    hasFence
-                                            ? ", blank-without-quorum: " + BLANK_WITHOUT_QUORUM.toSeconds() + "s"
-                                            : ""),
+                                    hasFence ? ", blank-without-quorum: " + blankAfter.toSeconds() + "s" : ""),
                     StandardOpenOption.APPEND);
             Files.writeString(file, moreStores.getOrDefault(centre, ""), StandardOpenOption.APPEND);
             List<String> command = new ArrayList<>(centre.inside());

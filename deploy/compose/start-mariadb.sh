@@ -10,7 +10,7 @@ if [ ! -d /var/lib/mysql/mysql ]; then
     cat >/tmp/start.sql <<SQL
 create user heliograph identified by 'heliograph', replication identified by 'heliograph', shop identified by 'shop';
 grant slave monitor, replication slave admin, replication master admin, read only admin on *.* to heliograph;
-grant connection admin, process, reload, binlog monitor on *.* to heliograph;
+grant connection admin, process, reload, binlog monitor, references on *.* to heliograph;
 grant select on mysql.* to heliograph;
 grant replication slave on *.* to replication;
 create database shop;

@@ -251,6 +251,7 @@ public final class BinaryFormat {
             writeString(out, entry.fencedGtids());
             writeString(out, entry.ambiguousGtids());
             writeString(out, entry.errantGtids());
+            writeMissingSchemas(out, entry.missingSchemas());
             writeOptional(out, entry.rebuild(), BinaryFormat::writeRebuild);
         }
     }
@@ -271,6 +272,7 @@ public final class BinaryFormat {
                             readString(in),
                             readString(in),
                             readString(in),
+                            readMissingSchemas(in),
                             in.readBoolean() ? readRebuild(in) : null));
         }
         return new RoleState(version, protection, servers);
@@ -285,10 +287,23 @@ public final class BinaryFormat {
         }
     }
 
+    private static void writeMissingSchemas(DataOutputStream out, MissingSchemas missing) throws IOException {
+        writeString(out, missing.runId());
+        writeList(out, missing.names(), BinaryFormat::writeString);
+        out.writeInt(missing.count());
+        out.writeBoolean(missing.isAccepted());
+    }
+
+    private static MissingSchemas readMissingSchemas(DataInputStream in) throws IOException {
+        return new MissingSchemas(
+                readString(in), readList(in, BinaryFormat::readString), in.readInt(), in.readBoolean());
+    }
+
     static void writePlan(DataOutputStream out, Rebuild.Plan plan) throws IOException {
         writeHostPort(out, plan.donor());
         out.writeByte(plan.method().wireId());
         out.writeBoolean(plan.discardsErrant());
+        writeList(out, plan.discardedSchemas(), BinaryFormat::writeString);
         out.writeInt(plan.automaticAttempt());
     }
 
@@ -297,6 +312,7 @@ public final class BinaryFormat {
                 readHostPort(in),
                 ofWireId(Rebuild.Method.values(), Rebuild.Method::wireId, in),
                 in.readBoolean(),
+                readList(in, BinaryFormat::readString),
                 in.readInt());
     }
 

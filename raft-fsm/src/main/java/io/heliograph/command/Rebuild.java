@@ -81,9 +81,20 @@ public record Rebuild(
 
     /**
      * @param discardsErrant whether the operator has chosen to erase errant transactions without saving them
+     * @param discardedSchemas those that the operator has chosen to erase although only this server has them
      * @param automaticAttempt counts from 1; 0 for an operator's rebuild
      */
-    public record Plan(HostPort donor, Method method, boolean discardsErrant, int automaticAttempt) {
+    public record Plan(
+            HostPort donor,
+            Method method,
+            boolean discardsErrant,
+            List<String> discardedSchemas,
+            int automaticAttempt) {
+        public static final int MAX_DISCARDED_SCHEMAS = 100;
+
+        public Plan {
+            discardedSchemas = List.copyOf(discardedSchemas);
+        }
 
         public boolean isAutomatic() {
             return automaticAttempt > 0;
@@ -142,7 +153,7 @@ public record Rebuild(
     }
 
     public Rebuild withDonor(HostPort donor) {
-        Plan next = new Plan(donor, plan.method, plan.discardsErrant, plan.automaticAttempt);
+        Plan next = new Plan(donor, plan.method, plan.discardsErrant, plan.discardedSchemas, plan.automaticAttempt);
         return new Rebuild(id, next, phase, erasure, progress, waitingFor, timeline);
     }
 

@@ -134,9 +134,11 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
             String fencedGtids,
             String ambiguousGtids,
             String errantGtids,
+            MissingSchemas missingSchemas,
             @Nullable Rebuild rebuild) {
 
-        static final Server NONE = new Server("", RelayLog.EMPTY, Set.of(), List.of(), "", "", "", null);
+        static final Server NONE =
+                new Server("", RelayLog.EMPTY, Set.of(), List.of(), "", "", "", MissingSchemas.NOT_COMPARED, null);
 
         public Server {
             flags = Collections.unmodifiableSet(copy(flags));
@@ -282,6 +284,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                                 before.fencedGtids(),
                                 before.ambiguousGtids(),
                                 before.errantGtids(),
+                                before.missingSchemas(),
                                 before.rebuild()))
                 : this;
     }
@@ -298,6 +301,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                         old.fencedGtids,
                         old.ambiguousGtids,
                         old.errantGtids,
+                        old.missingSchemas,
                         old.rebuild));
     }
 
@@ -313,6 +317,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                         old.fencedGtids,
                         old.ambiguousGtids,
                         old.errantGtids,
+                        old.missingSchemas,
                         old.rebuild));
     }
 
@@ -328,6 +333,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                         old.fencedGtids,
                         old.ambiguousGtids,
                         old.errantGtids,
+                        old.missingSchemas,
                         old.rebuild));
     }
 
@@ -343,6 +349,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                         gtids,
                         old.ambiguousGtids,
                         old.errantGtids,
+                        old.missingSchemas,
                         old.rebuild));
     }
 
@@ -358,6 +365,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                         old.fencedGtids,
                         gtids,
                         old.errantGtids,
+                        old.missingSchemas,
                         old.rebuild));
     }
 
@@ -373,6 +381,23 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                         old.fencedGtids,
                         old.ambiguousGtids,
                         gtids,
+                        old.missingSchemas,
+                        old.rebuild));
+    }
+
+    public RoleState withMissingSchemas(HostPort server, MissingSchemas missing) {
+        Server old = of(server);
+        return with(
+                server,
+                new Server(
+                        old.runId,
+                        old.relayLog,
+                        old.flags,
+                        old.formerSources,
+                        old.fencedGtids,
+                        old.ambiguousGtids,
+                        old.errantGtids,
+                        missing,
                         old.rebuild));
     }
 
@@ -388,6 +413,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                         old.fencedGtids,
                         old.ambiguousGtids,
                         old.errantGtids,
+                        old.missingSchemas,
                         rebuild));
     }
 
@@ -490,6 +516,7 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
             next = next.withRebuild(server, of(server).rebuild())
                     .withAmbiguousGtids(server, of(server).ambiguousGtids())
                     .withErrantGtids(server, of(server).errantGtids())
+                    .withMissingSchemas(server, of(server).missingSchemas().outdated())
                     .withAbortedRebuild(server, "aborted, because the group was restored")
                     .without(server, Flag.STOP_CLONE);
             boolean isIncomplete = has(server, Flag.INCOMPLETE) || next.has(server, Flag.INCOMPLETE);

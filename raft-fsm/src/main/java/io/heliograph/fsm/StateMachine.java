@@ -886,7 +886,9 @@ public final class StateMachine {
             RoleState roles = cluster.roles()
                     .without(server, Flag.MAY_HAVE_DIVERGED, Flag.INCOMPLETE)
                     .withAmbiguousGtids(server, "")
-                    .withErrantGtids(server, "");
+                    .withErrantGtids(server, "")
+                    .withMissingSchemas(
+                            server, cluster.roles().of(server).missingSchemas().accepted());
             return roles.equals(cluster.roles()) ? accepted : accepted.withRoles(roles);
         });
     }

@@ -80,7 +80,8 @@ final class Commands {
             "alice",
             List.of(new Step(1_700_000_000_000L, Step.Type.FENCED, "db1")));
 
-    private static final Rebuild.Plan PLAN = new Rebuild.Plan(IPV6.address(), Rebuild.Method.HOOK, true, 2);
+    private static final Rebuild.Plan PLAN =
+            new Rebuild.Plan(IPV6.address(), Rebuild.Method.HOOK, true, List.of("reports"), 2);
 
     private static final RoleState ROLES = new RoleState(
             9,
@@ -96,6 +97,7 @@ final class Commands {
                                     "0-1:1-9",
                                     "0-2:5-7",
                                     "0-3:2-4",
+                                    new MissingSchemas("1700000002", List.of("shop"), 3, true),
                                     new Rebuild(
                                             8,
                                             PLAN,
@@ -107,7 +109,15 @@ final class Commands {
                                             List.of(new Step(1_700_000_000_000L, Step.Type.SAVED, "file")))),
                     IPV6.address(),
                             new RoleState.Server(
-                                    "", RelayLog.EMPTY, Set.of(RoleState.Flag.REJOIN), List.of(), "", "", "", null)));
+                                    "",
+                                    RelayLog.EMPTY,
+                                    Set.of(RoleState.Flag.REJOIN),
+                                    List.of(),
+                                    "",
+                                    "",
+                                    "",
+                                    MissingSchemas.NOT_COMPARED,
+                                    null)));
 
     private Commands() {}
 
@@ -298,7 +308,8 @@ final class Commands {
                         Arbitraries.of(Rebuild.Method.values()),
                         Arbitraries.of(true, false),
                         Arbitraries.integers())
-                .as(Rebuild.Plan::new);
+                .as((donor, method, discards, attempt) ->
+                        new Rebuild.Plan(donor, method, discards, discards ? List.of("reports") : List.of(), attempt));
         Arbitrary<RoleState> roles = Combinators.combine(
                         reparents,
                         Arbitraries.of(RoleState.Protection.values()),
@@ -316,6 +327,7 @@ final class Commands {
                                         "",
                                         "",
                                         "",
+                                        MissingSchemas.NOT_COMPARED,
                                         null))));
         return Map.ofEntries(
                 Map.entry(

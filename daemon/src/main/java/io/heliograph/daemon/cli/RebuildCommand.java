@@ -7,6 +7,7 @@ import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Progress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -56,6 +57,12 @@ final class RebuildCommand extends ClientCommand {
 
     @Option(names = "--discard-errant", description = "Erase errant transactions without saving them.")
     boolean discardErrant;
+
+    @Option(
+            names = "--discard-schema",
+            paramLabel = "NAME",
+            description = "Erase this schema although only this server has it. Repeatable.")
+    List<String> discardSchemas = new ArrayList<>();
 
     @Option(
             names = "--dry-run",
@@ -121,6 +128,7 @@ final class RebuildCommand extends ClientCommand {
                 .put("donor", donor)
                 .put("method", method)
                 .flag("discardErrant", discardErrant)
+                .list("discardSchemas", discardSchemas)
                 .put("expectedErrant", confirmedErrant)
                 .flag("dryRun", isDryRun);
         try (Progress progress = progress("checking the servers")) {

@@ -5,12 +5,15 @@ package io.heliograph.daemon.db;
  *
  * @param runId the {@link ServerStatus#runId} of the process that was asked
  * @param isEmpty whether it is proven to have no data of applications
+ * @param tables unknown without the clone plugin, and during a clone into this server
  * @param missingAsRecipient what this node's admin user lacks for a clone into this server
  * @param missingAsDonor what the replication user lacks for a clone from this server; none if that cannot be seen
  */
 public record CopyFacts(
         String runId,
         boolean isEmpty,
+        Schemas schemas,
+        Tables tables,
         boolean hasClonePlugin,
         MissingPrivileges missingAsRecipient,
         MissingPrivileges missingAsDonor,

@@ -320,7 +320,7 @@ export function rebuild({ alias, servers }, server) {
     if (!plan) {
       return problem ? dryRunFailure(problem, () => dryRun()) : html`<p>Running a dry run…</p>`;
     } else if (plan.blockers.length) {
-      const withCheckbox = plan.blockers.map((blocker) => ({ ...blocker, message: blocker.message.replace("add --discard-errant", "tick the box below") }));
+      const withCheckbox = plan.blockers.map((blocker) => ({ ...blocker, message: blocker.message.replace("add --discard-errant", "tick the box below").replace("with --discard-schema", "below") }));
       return html`<p>${mark("warning")} The dry run found ${plural(plan.blockers.length, "blocker")}:</p>${blockers(withCheckbox)}`;
     }
     return html`<p>${mark("critical")} All data on <code>${server}</code> would be erased, and replaced by a copy of <code>${plan.donor}</code> (${plan.method}).</p>
@@ -334,6 +334,11 @@ export function rebuild({ alias, servers }, server) {
     form: () => html`${choice("Donor", "donor", "The best one", servers.map((each) => each.server).filter((each) => each !== server))}
       ${choice("Method", "method", "The default", ["clone", "hook"])}
       <div id="plan" class="stack" role="status">${planned(attempt)}</div>
+      ${options.discardSchemas || attempt.plan?.blockers.some(({ name }) => name === "unique-schemas")
+        ? html`<label>Schemas to discard, separated by commas
+            <input name="discardSchemas" @change=${({ target }) => dryRun({ discardSchemas: target.value.split(",").map((name) => name.trim()).filter(Boolean) })} />
+          </label>`
+        : nothing}
       <label class="check"><input type="checkbox" @change=${({ target }) => dryRun({ discardErrant: target.checked })} /> <span>Discard errant transactions without saving them</span></label>`,
     isReady: () => attempt.plan?.blockers.length === 0,
     onConflict: dryRun,

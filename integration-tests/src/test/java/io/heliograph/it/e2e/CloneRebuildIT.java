@@ -67,6 +67,8 @@ class CloneRebuildIT {
                         login("heliograph_admin", "admin"),
                         "replication",
                         login("heliograph_repl", "replication")))
+                // as for a MariaDB cluster of the same group
+                .hooks(Map.of("rebuild", "/bin/false"))
                 .start()) {
             group = started;
             setUpWithDoctor();

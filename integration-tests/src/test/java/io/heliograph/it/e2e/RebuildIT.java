@@ -117,6 +117,63 @@ class RebuildIT {
     }
 
     @Test
+    void when_a_clone_would_empty_a_myisam_table_then_no_rebuild_begins_until_it_is_converted() throws Exception {
+        start(Product.MYSQL_8_4, 3);
+        servers.run(1, "create table rates (id int) engine = MyISAM", "insert into rates values (1), (2), (3)");
+        heliograph(0, "cluster configure orders --auto-rebuild");
+        failOverWithAnUnacknowledgedRow();
+        int donor = master() == 2 ? 3 : 2;
+        String rebuild = "rebuild orders " + address(1) + " --yes";
+
+        eventually("both automatic attempts", () -> assertThat(
+                        rebuildOf(1).path("timeline").findValuesAsText("text"))
+                .filteredOn(text -> text.contains(".rates (MyISAM)"))
+                .hasSize(2));
+        assertThat(heliograph(1, rebuild)).contains("uncloneable-tables", ".rates (MyISAM)");
+        assertThat(heliograph(1, "doctor orders --rebuild")).contains("a clone would leave empty: heliograph.rates");
+
+        runUnlogged(donor, "revoke references on *.* from " + ADMIN);
+        assertThat(heliograph(1, rebuild)).contains("uncloneable-tables", "grant references on *.*");
+        runUnlogged(donor, "grant references on *.* to " + ADMIN);
+        assertThat(servers.query(1, "select count(*) from rates")).isEqualTo("3");
+
+        servers.run(master(), "alter table rates engine = InnoDB", "insert into notes values (100, 'converted')");
+        awaitEqualData(donor);
+        awaitCompletion(beginRebuild(1), 1);
+        assertThat(servers.query(1, "select count(*) from rates")).isEqualTo("3");
+    }
+
+    @ParameterizedTest
+    @EnumSource(Product.class)
+    void when_schemas_differ_despite_equal_gtids_then_the_operator_decides(Product product) throws Exception {
+        start(product, 3);
+        servers.run(1, "create database billing", "insert into notes values (50, 'with billing')");
+        awaitEqualData(2);
+        awaitEqualData(3);
+        failOverWithAnUnacknowledgedRow();
+        int donor = master() == 2 ? 3 : 2;
+        runUnlogged(1, "create database reports");
+        Files.createDirectory(Path.of(servers.query(master(), "select @@datadir"), "lost+found"));
+        assertThat(heliograph(1, "rebuild orders " + address(1) + " --yes"))
+                .contains("unique-schemas", "lack: reports;");
+
+        runUnlogged(donor, "drop database billing");
+        awaitCompletion(beginRebuild(1, "--discard-schema=reports"), 1);
+        eventually("the comparison", () -> assertThat(conditions()).contains("missing-schemas"));
+        HeliographNode leader = group.awaitLeader();
+        leader.kill9();
+        group.awaitLeaderAmong(group.others(leader));
+        String switchover = "switchover orders --dry-run --ignore undeliverable --ignore privileged-client --candidate "
+                + address(1);
+        assertThat(heliograph(1, switchover))
+                .contains("missing-schemas", "billing")
+                .doesNotContain("lost+found");
+
+        heliograph(0, "acknowledge orders --server " + address(1));
+        heliograph(0, switchover);
+    }
+
+    @Test
     void when_an_operator_uses_the_page_then_a_rebuild_is_shown_aborted_and_repeated() throws Exception {
         start(Product.MARIADB, 3);
         Page page = closedLater(new Page());
@@ -323,17 +380,20 @@ class RebuildIT {
         assertThat(heliograph(1, "publish orders " + address(1) + " --force")).contains("incomplete");
     }
 
-    private ProcessHost beginRebuild(int server) {
+    private ProcessHost beginRebuild(int server, String... options) {
         ProcessHost command = new ProcessHost(
                 TestDirectory.create("rebuild"),
-                List.of(
-                        Distribution.script().toString(),
-                        "rebuild",
-                        "orders",
-                        address(server),
-                        "--yes",
-                        "-e",
-                        endpoints()));
+                Stream.concat(
+                                Stream.of(
+                                        Distribution.script().toString(),
+                                        "rebuild",
+                                        "orders",
+                                        address(server),
+                                        "--yes",
+                                        "-e",
+                                        endpoints()),
+                                Stream.of(options))
+                        .toList());
         resources.add(0, command::close);
         command.start();
         return command;

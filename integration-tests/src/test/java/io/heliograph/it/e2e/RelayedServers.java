@@ -123,7 +123,8 @@ final class RelayedServers implements AutoCloseable {
         run(
                 number,
                 "create user " + MariaDbReplicas.ADMIN + password,
-                "grant " + privileges + ", event, process, reload on *.* to " + MariaDbReplicas.ADMIN + "@'%'",
+                "grant " + privileges + ", event, process, reload, references on *.* to " + MariaDbReplicas.ADMIN
+                        + "@'%'",
                 "create user " + MariaDbReplicas.APPLICATION + password,
                 "grant all on " + query(number, "select database()") + ".* to " + MariaDbReplicas.APPLICATION + "@'%'",
                 "create user " + REPLICATION_USER + password,

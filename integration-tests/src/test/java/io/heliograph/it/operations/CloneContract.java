@@ -11,6 +11,7 @@ import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.Tables;
 import io.heliograph.daemon.db.client.DatabaseLogin;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.Logins;
@@ -33,6 +34,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -147,6 +149,66 @@ abstract class CloneContract {
         assertThat(onRecipient(SETTINGS)).isEqualTo("1 ON");
         assertThat(onRecipient("show tables from heliograph")).isEqualTo("errant");
         assertThat(read().sources()).singleElement().matches(ServerStatus.Source::isApplying);
+    }
+
+    @Test
+    void when_grants_hide_tables_or_schemas_then_no_list_counts_as_complete() {
+        onRecipient(
+                "set global read_only = 0; create table heliograph.rates (i int) engine = MyISAM; create table heliograph.cache (i int) engine = MEMORY;"
+                        + " create view heliograph.one as select 1; revoke show databases on *.* from admin; create role lister; grant references on *.* to lister");
+        for (String inactive : List.of(
+                "set global mandatory_roles = 'lister'", "set global mandatory_roles = ''; grant lister to admin")) {
+            onRecipient(inactive);
+            assertHidden();
+        }
+        onRecipient("set default role lister to admin");
+        assertListed();
+        onRecipient("set global partial_revokes = 1; revoke references on mysql.* from lister");
+        assertListed();
+        onRecipient("revoke references on heliograph.* from lister");
+        assertHidden();
+        onRecipient("grant references on *.* to admin");
+        assertListed();
+        onRecipient("set default role none to admin; revoke references on heliograph.* from admin");
+        assertHidden();
+        onRecipient("grant references on *.* to admin");
+        assertListed();
+        onRecipient("revoke references on *.* from admin; grant select on *.* to admin");
+        assertListed();
+    }
+
+    private void assertHidden() {
+        CopyFacts facts = facts(recipient);
+        assertThat(facts.tables().engines()).isEmpty();
+        assertThat(facts.tables().whyUnknown()).contains("grant references on *.*");
+        assertThat(facts.schemas().isComplete()).isFalse();
+    }
+
+    private void assertListed() {
+        CopyFacts facts = facts(recipient);
+        assertThat(Tables.names(facts.tables().persistent())).isEqualTo("heliograph.rates (MyISAM)");
+        assertThat(Tables.names(facts.tables().inMemory())).isEqualTo("heliograph.cache (MEMORY)");
+        assertThat(facts.tables().whyUnknown()).isEmpty();
+        assertThat(facts.schemas().names()).containsExactly("heliograph");
+        assertThat(facts.schemas().isComplete()).isTrue();
+    }
+
+    @Test
+    void when_a_schema_is_being_created_then_the_listing_says_so() throws Exception {
+        long before = facts(donor).schemas().ddlCount();
+        FutureTask<Boolean> create = new FutureTask<>(() -> {
+            donor.run("CREATE SCHEMA tenant");
+            return true;
+        });
+        try (Connection connection = DriverManager.getConnection(donor.jdbcUrl(), donor.user(), donor.password());
+                Statement statement = connection.createStatement()) {
+            statement.execute("lock instance for backup");
+            new Thread(create).start();
+            await().atMost(Patience.seconds(10))
+                    .until(() -> facts(donor).schemas().isDdlRunning());
+        }
+        create.get();
+        assertThat(facts(donor).schemas().ddlCount()).isEqualTo(before + 1);
     }
 
     @Test

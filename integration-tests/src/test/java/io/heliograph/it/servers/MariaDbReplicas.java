@@ -137,7 +137,7 @@ public final class MariaDbReplicas implements AutoCloseable {
                 number,
                 "set sql_log_bin = 0",
                 "grant replication slave admin, replication master admin, read only admin, connection admin, process, binlog monitor, event, set user, binlog admin,"
-                        + " reload on *.* to " + MONITOR
+                        + " reload, references on *.* to " + MONITOR
                         + "@'%'");
     }
 
@@ -149,7 +149,7 @@ public final class MariaDbReplicas implements AutoCloseable {
                 "grant process on *.* to " + MONITOR + "@'%'",
                 "create user " + ADMIN + "@'%' identified by '" + PASSWORD + "'",
                 "grant slave monitor, replication slave admin, replication master admin, read only admin, connection admin, process, binlog monitor,"
-                        + " event, set user, binlog admin, reload on *.* to " + ADMIN
+                        + " event, set user, binlog admin, reload, references on *.* to " + ADMIN
                         + "@'%'");
     }
 

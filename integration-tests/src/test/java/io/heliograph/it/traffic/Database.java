@@ -204,7 +204,7 @@ abstract sealed class Database {
                     "set sql_log_bin = 0",
                     "create user helio@'%' identified by 'observe'",
                     "grant slave monitor, replication slave, replication slave admin, replication master admin, read only admin, binlog monitor,"
-                            + " connection admin, process, reload on *.* to helio@'%'");
+                            + " connection admin, process, reload, references on *.* to helio@'%'");
             return database;
         }
 
@@ -309,7 +309,7 @@ abstract sealed class Database {
                     "set sql_log_bin = 0",
                     "create user helio@'%' identified by 'observe'",
                     "grant replication client, replication slave, replication_slave_admin, system_variables_admin, connection_admin,"
-                            + " system_user, process, reload on *.* to helio@'%'",
+                            + " system_user, process, reload, references on *.* to helio@'%'",
                     "grant select on performance_schema.replication_connection_configuration to helio@'%'",
                     "grant select on performance_schema.replication_connection_status to helio@'%'");
             if (settings.isRebuilding()) {

@@ -3,10 +3,14 @@ package io.heliograph.daemon.db.client;
 import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.CopyFacts.LastClone;
 import io.heliograph.daemon.db.MissingPrivileges;
+import io.heliograph.daemon.db.Schemas;
+import io.heliograph.daemon.db.Tables;
 import io.heliograph.kv.ServerText;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -35,20 +39,25 @@ final class CopyQueries {
     private CopyQueries() {}
 
     static CopyFacts read(AdminSession admin, @Nullable ReplicationLogin replication) throws ServerError, IOException {
-        String runId = admin.status().runId();
+        Schemas schemas = CatalogQueries.schemas(admin);
         ServerSession session = admin.session();
         boolean hasPlugin = hasClonePlugin(session);
         MissingPrivileges missing = hasPlugin
                 ? admin.ofOwnAccount(Privileges.missing(session, Privileges.CLONE_RECIPIENT))
                 : MissingPrivileges.NONE;
         boolean seesClones = hasPlugin && !missing.names().contains(Privileges.CLONE_TABLES);
+        LastClone lastClone = seesClones ? lastClone(admin) : LastClone.NONE;
         CopyFacts facts = new CopyFacts(
-                runId,
-                isEmpty(admin),
+                schemas.before().runId(),
+                isEmpty(admin, schemas),
+                schemas,
+                hasPlugin && lastClone.state() != LastClone.State.RUNNING
+                        ? CatalogQueries.tables(admin)
+                        : Tables.unknown("it cannot be cloned now", Duration.ZERO),
                 hasPlugin,
                 missing,
                 hasPlugin && replication != null ? missingAsDonor(admin, replication.user()) : MissingPrivileges.NONE,
-                seesClones ? lastClone(admin) : LastClone.NONE);
+                lastClone);
         if (!session.isOpen()) {
             throw new IOException("the server closed the connection"); // the facts could be those of two processes
         }
@@ -62,14 +71,9 @@ final class CopyQueries {
                 .isEmpty();
     }
 
-    /** Without privileges, the lists of schemas and tables are silently incomplete. */
-    private static boolean isEmpty(AdminSession admin) throws ServerError, IOException {
-        List<Map<String, String>> schemas = admin.run(
-                "select schema_name as name from information_schema.schemata"
-                        + " where cast(schema_name as binary) not in ('information_schema', 'mysql', 'performance_schema', 'sys') limit 2");
-        return (schemas.isEmpty() || (schemas.equals(List.of(Map.of("name", "test"))) && isTestSchemaEmpty(admin)))
-                && Privileges.missing(admin.session(), List.of(Privileges.SHOW_DATABASES))
-                        .isEmpty();
+    private static boolean isEmpty(AdminSession admin, Schemas schemas) throws ServerError, IOException {
+        return schemas.isComplete()
+                && (schemas.names().isEmpty() || (schemas.names().equals(Set.of("test")) && isTestSchemaEmpty(admin)));
     }
 
     /** Only a user that may read the whole schema is told that a table does not exist. */

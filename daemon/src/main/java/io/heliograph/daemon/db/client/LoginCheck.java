@@ -36,19 +36,23 @@ public record LoginCheck(
     /** How the servers of a cluster are rebuilt. */
     public enum Rebuilds {
         NEVER,
-        WITH_HOOK,
-        WITHOUT_HOOK;
+        /** A server without the clone plugin is left to the {@code rebuild} hook. */
+        CLONE_IF_LOADED,
+        /** Every MySQL server needs the clone plugin. */
+        CLONE_IF_SUPPORTED;
 
         /** Whether a server would be cloned. A loaded plugin goes before the {@code rebuild} hook. */
         public boolean usesClone(Flavor flavor, boolean hasPlugin) {
-            return this != NEVER && flavor.supportsClone() && (hasPlugin || this == WITHOUT_HOOK);
+            return this != NEVER && flavor.supportsClone() && (hasPlugin || this == CLONE_IF_SUPPORTED);
         }
 
         private List<String> privileges(Flavor flavor, boolean hasPlugin) {
             return union(
                     this == NEVER ? List.of() : List.of(Privileges.SHOW_DATABASES),
                     usesClone(flavor, hasPlugin)
-                            ? union(Privileges.CLONE_RECIPIENT, Privileges.DONOR_CHECK)
+                            ? union(
+                                    union(Privileges.CLONE_RECIPIENT, Privileges.DONOR_CHECK),
+                                    List.of(Privileges.LIST_TABLES))
                             : List.of());
         }
     }
@@ -103,6 +107,7 @@ public record LoginCheck(
             } catch (ServerError e) {
                 recommended = flavor.accountsPrivileges();
             }
+            recommended = union(recommended, Privileges.missing(session, List.of(Privileges.LIST_TABLES)));
         } else {
             recommended = Privileges.missing(session, recommended(flavor, false));
             try {
@@ -140,7 +145,9 @@ public record LoginCheck(
     }
 
     private static List<String> recommended(Flavor flavor, boolean isAdmin) {
-        return isAdmin ? flavor.accountsPrivileges() : union(List.of(Privileges.PROCESS), flavor.heartbeatPrivileges());
+        return isAdmin
+                ? union(flavor.accountsPrivileges(), List.of(Privileges.LIST_TABLES))
+                : union(List.of(Privileges.PROCESS), flavor.heartbeatPrivileges());
     }
 
     private static List<String> union(List<String> some, List<String> others) {

@@ -7,8 +7,10 @@ import io.heliograph.daemon.db.Filters;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
+import io.heliograph.daemon.db.Schemas;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.SourceTls;
+import io.heliograph.daemon.db.Tables;
 import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
@@ -109,6 +111,16 @@ public final class MySqlInspector implements AutoCloseable {
     /** What a rebuild must know about this server. Needs no earlier {@link #status}. Without a replication user, it lacks nothing as a donor. */
     public synchronized CopyFacts copyFacts() throws ServerError, IOException {
         return CopyQueries.read(admin, replication.get());
+    }
+
+    /** Needs no earlier {@link #status}. */
+    public synchronized Schemas schemas() throws ServerError, IOException {
+        return CatalogQueries.schemas(admin);
+    }
+
+    /** Can take ten seconds on a server with very many tables. */
+    public synchronized Tables tables() throws ServerError, IOException {
+        return CatalogQueries.tables(admin);
     }
 
     /** By host, whether each account of a user may clone from this MySQL server; empty if it has none, or if this node's user may not see them. */

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The privileges that Heliograph's users need on MySQL and MariaDB. A global one is named as {@code show grants} prints it; any other
@@ -19,7 +20,13 @@ final class Privileges {
     /** Lets the monitoring user see blocked commits and replicas. */
     static final String PROCESS = "PROCESS";
 
-    /** Lets the admin user prove that a server is empty. */
+    /**
+     * Lets the admin user see all schemas and tables in {@code information_schema}, but read or change no row. A global
+     * {@code SELECT} is accepted instead.
+     */
+    static final String LIST_TABLES = "REFERENCES";
+
+    /** Lets the admin user see which schemas a rebuild would erase. */
     static final String SHOW_DATABASES = "SHOW DATABASES";
 
     /**
@@ -42,6 +49,11 @@ final class Privileges {
     private static final String SELECT_ON = "select on ";
 
     private static final Pattern GRANT = Pattern.compile("GRANT (.*) ON \\*\\.\\* TO .*");
+
+    /** MySQL manual, "Privilege Restriction Using Partial Revokes". */
+    private static final Pattern PARTIAL_REVOKE =
+            Pattern.compile("(?s)REVOKE (.*?) ON [`\"]?(.*?)[`\"]?\\.\\* FROM .*");
+
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
     private Privileges() {}
@@ -57,6 +69,7 @@ final class Privileges {
                 ? "NONE"
                 : session.run("select current_role() as roles", TIMEOUT).get(0).getOrDefault("roles", "NONE");
         Set<String> granted = new HashSet<>();
+        Set<String> revoked = new HashSet<>();
         for (Map<String, String> row : session.run(
                 "show grants" + (roles.equals("NONE") ? "" : " for current_user() using " + roles), TIMEOUT)) {
             for (String text : row.values()) {
@@ -64,7 +77,18 @@ final class Privileges {
                 if (grant.matches()) {
                     granted.addAll(List.of(grant.group(1).split(", *")));
                 }
+                Matcher revoke = PARTIAL_REVOKE.matcher(text);
+                if (revoke.matches() && !CatalogQueries.SYSTEM_SCHEMAS.contains(revoke.group(2))) {
+                    revoked.addAll(List.of(revoke.group(1).split(", *")));
+                }
             }
+        }
+        if (Stream.of(LIST_TABLES, "SELECT")
+                .anyMatch(each ->
+                        granted.contains(each) && !revoked.contains(each) && !revoked.contains("ALL PRIVILEGES"))) {
+            granted.add(LIST_TABLES);
+        } else {
+            granted.remove(LIST_TABLES);
         }
         for (String each : needed) {
             if (each.startsWith(SELECT_ON) && maySelect(session, each)) {

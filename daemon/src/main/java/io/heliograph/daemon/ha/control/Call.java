@@ -10,7 +10,9 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.Schemas;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.Tables;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.RebuildJob;
 import io.heliograph.daemon.ha.model.Report;
@@ -98,6 +100,12 @@ public sealed interface Call<R> {
             HostPort oldMaster,
             @Nullable HostPort newMaster)
             implements Call<String> {}
+
+    /** Lists the schemas of a server. Takes no lock. */
+    record ReadSchemas(HostPort server) implements Call<Outcome<Schemas>> {}
+
+    /** Lists the tables outside InnoDB. Takes no lock. */
+    record ReadTables(HostPort server) implements Call<Outcome<Tables>> {}
 
     /** Inspects the recipient or a donor of a rebuild. Takes no lock. */
     record ReadCopyFacts(String alias, HostPort server) implements Call<Outcome<CopyFacts>> {}

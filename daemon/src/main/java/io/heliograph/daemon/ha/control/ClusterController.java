@@ -133,6 +133,9 @@ final class ClusterController {
         private final HostPort master;
         private final Evidence evidence;
         private final Streak deadStreak = new Streak();
+
+        /** Whether this node's last probe has found the master writable. */
+        private boolean isWritable;
         /** See {@link Isolation#isRefusing}. */
         private final Streak refusing = new Streak();
 
@@ -188,6 +191,7 @@ final class ClusterController {
     private final AdminLoop loop;
     private final LocalFence localFence;
     private final Reconciler reconciler;
+    private final SchemaComparisons schemas;
     private final ConnectionUsage connectionUsage = new ConnectionUsage();
     /** The servers on which the last check found privileges missing. */
     private final Map<HostPort, MissingPrivileges> missingPrivileges = new HashMap<>();
@@ -214,6 +218,7 @@ final class ClusterController {
         this.probes = probes;
         this.settings = settings;
         this.hookSlot = new HookSlot(alias, context);
+        this.schemas = new SchemaComparisons(alias, context, () -> probes.masterInterval(alias));
         this.loop = new AdminLoop(alias, context, this::aliases, this::decide);
         this.reconciler = new Reconciler(alias, context, loop, settings.hooks());
         this.localFence = new LocalFence(alias, context, probes, loop::isRunning);
@@ -256,6 +261,7 @@ final class ClusterController {
             boolean mayInspect = !probes.isInMassOutage(alias);
             if (mayInspect) {
                 refreshPrivileges(cluster, server, result.value());
+                inspectCatalog(cluster, server, result.value());
             }
             reconciler.drainFormerMasters(cluster, former -> probes.report(alias)
                     .getOrDefault(former, ProbeResult.NOT_PROBED)
@@ -979,6 +985,18 @@ final class ClusterController {
             context.call(
                     new Call.ReadPrivilegedUsers(current.master),
                     read -> read.value().result().ifPresent(users -> current.privilegedUsers = users));
+        }
+    }
+
+    /** Reads no schemas or tables while a failover may be due. */
+    private void inspectCatalog(RegisteredCluster cluster, HostPort server, Outcome<ServerStatus> probe) {
+        Tenure current = tenure(cluster);
+        ServerStatus status = probe.value();
+        if (server.equals(current.master)) {
+            current.isWritable = status != null && status.isWritable();
+        }
+        if (status != null && current.isWritable) {
+            schemas.onProbe(cluster, server, status);
         }
     }
 

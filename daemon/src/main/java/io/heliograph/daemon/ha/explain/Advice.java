@@ -90,6 +90,9 @@ public final class Advice {
             case REPLICA_LAGGING -> "find out why its applier is slow";
             case ERRANT_TRANSACTIONS -> "replace its data with " + Commands.rebuild(alias, server)
                     + "; or remove it with " + remove;
+            case MISSING_SCHEMAS -> "it is neither promoted nor copied. Replace its data with "
+                    + Commands.rebuild(alias, server) + "; if it does not need them, run "
+                    + Commands.acceptServer(alias, server);
             case REBUILD_BLOCKED -> "remove the cause, or end the rebuild with " + Commands.abortRebuild(alias, server);
             case REBUILD_FAILED -> "remove the cause, and run " + Commands.rebuild(alias, server);
             case PURGED_TRANSACTIONS -> "do not repoint it; the leader does that when its applier has got that far. If neither its relay log nor its"

@@ -106,6 +106,7 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         REPLICA_LAGGING(false),
         ERRANT_TRANSACTIONS(false),
         SUSPECTED_ERRANT_TRANSACTIONS(true),
+        MISSING_SCHEMAS(false),
         EVENT_SCHEDULER_OFF(false),
         REPLICATION_TEST_FAILED(false),
         /** Another replica needs transactions that the candidate has purged. Never blocks a failover. */
@@ -119,6 +120,10 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         NO_DONOR(false),
         VERSION_MISMATCH(false),
         MISSING_HOOK(false),
+        /** The donor has persistent tables outside InnoDB, or may have. */
+        UNCLONEABLE_TABLES(false),
+        /** The server has schemas that the master and the donor lack. */
+        UNIQUE_SCHEMAS(false),
 
         // any server
         PROBE_FAILED(false),

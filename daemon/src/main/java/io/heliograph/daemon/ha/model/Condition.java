@@ -33,6 +33,7 @@ public enum Condition {
     REPLICATION_STOPPED(Severity.WARNING, "replication has stopped on a replica"),
     REPLICA_LAGGING(Severity.WARNING, "a replica has high replication lag"),
     ERRANT_TRANSACTIONS(Severity.WARNING, "a server has transactions that the master lacks"),
+    MISSING_SCHEMAS(Severity.WARNING, "a replica lacks schemas that the master has"),
     PURGED_TRANSACTIONS(
             Severity.WARNING, "a replica needs transactions that the master has purged from its binary log"),
     REBUILD_RUNNING(Severity.WARNING, "a server is being rebuilt"),

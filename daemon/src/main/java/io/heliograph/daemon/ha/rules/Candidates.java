@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.rules;
 
+import io.heliograph.command.MissingSchemas;
 import io.heliograph.command.Placement;
 import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.GtidSet;
@@ -9,6 +10,7 @@ import io.heliograph.daemon.db.Prerequisite.Use;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.RebuildText;
+import io.heliograph.daemon.ha.explain.SchemaText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
@@ -43,7 +45,12 @@ public final class Candidates {
 
     /** A replica with only these blockers has the master's transactions, and can send them to a candidate. */
     private static final Set<Kind> DONOR_BLOCKERS = EnumSet.of(
-            Kind.NO_PROMOTE, Kind.MAINTENANCE, Kind.OTHER_DATA_CENTRE, Kind.MISSING_PRIVILEGES, Kind.INVALID_CANDIDATE);
+            Kind.NO_PROMOTE,
+            Kind.MAINTENANCE,
+            Kind.OTHER_DATA_CENTRE,
+            Kind.MISSING_SCHEMAS,
+            Kind.MISSING_PRIVILEGES,
+            Kind.INVALID_CANDIDATE);
 
     /** The blockers that only a comparison with a live master shows. */
     private static final Set<Kind> ONLY_WHILE_MASTER_LIVES =
@@ -317,6 +324,7 @@ public final class Candidates {
     boolean canBeCopied(HostPort server) {
         return canPassOn(server)
                 && !prerequisites.rulesOut(Use.DONOR, server)
+                && !has(server, Kind.MISSING_SCHEMAS)
                 && !cluster.roles().isOutOfService(server);
     }
 
@@ -427,7 +435,7 @@ public final class Candidates {
 
     private boolean isOverridden(Kind blocker, HostPort server) {
         return switch (blocker) {
-            case NO_PROMOTE, ERRANT_TRANSACTIONS, UNMET_PREREQUISITE -> isForcedTo(server);
+            case NO_PROMOTE, MISSING_SCHEMAS, ERRANT_TRANSACTIONS, UNMET_PREREQUISITE -> isForcedTo(server);
             case REPLICATION_SETTINGS -> isForcedTo(server)
                     && view.get(server).server().replicationBlockers().isEmpty();
             case WRONG_SOURCE, DUPLICATE_SERVER_ID -> request.isForced();
@@ -439,11 +447,15 @@ public final class Candidates {
         return request.isForced() && server.equals(request.candidate());
     }
 
-    /** What the operator has said about this server. */
+    /** What the log has recorded about this server. */
     private List<Blocker> restrictionsOfServer(HostPort server) {
         List<Blocker> blockers = new ArrayList<>();
         if (cluster.policy().noPromote().contains(server)) {
             blockers.add(new Blocker(Kind.NO_PROMOTE, ServerClauses.NO_PROMOTE));
+        }
+        MissingSchemas missing = cluster.roles().of(server).missingSchemas();
+        if (missing.excludesServer()) {
+            blockers.add(new Blocker(Kind.MISSING_SCHEMAS, SchemaText.lacks(missing)));
         }
         if (cluster.isInMaintenance(server, millis)) {
             blockers.add(new Blocker(

@@ -7,6 +7,7 @@ import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.explain.RebuildText;
+import io.heliograph.daemon.ha.explain.SchemaText;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
@@ -87,6 +88,8 @@ public record Conditions(
         postponed.stream()
                 .filter(server -> !cluster.roles().isOutOfService(server))
                 .forEach(server -> all.add(needsPurged(server)));
+        cluster.monitoring().orElseThrow().servers().forEach(server -> missingSchemas(server)
+                .ifPresent(all::add));
         if (isDiagnosisCurrent()) {
             diagnosis.ofReplicas().stream()
                     .filter(fault -> !isExplainedByRebuild(fault))
@@ -291,6 +294,17 @@ public record Conditions(
                         .findFirst()
                         .map(handicap ->
                                 blocked(Condition.FAILOVER_UNAVAILABLE, ConditionText.FAILOVER_HANDICAPPED, handicap)));
+    }
+
+    private Optional<ActiveCondition> missingSchemas(HostPort server) {
+        return Optional.of(cluster.roles().of(server).missingSchemas())
+                .filter(missing -> missing.excludesServer() && !cluster.roles().isOutOfService(server))
+                .map(missing -> new ActiveCondition(
+                        Condition.MISSING_SCHEMAS,
+                        server,
+                        server + " " + SchemaText.lacks(missing) + "; "
+                                + Advice.text(Condition.MISSING_SCHEMAS, cluster.alias(), server),
+                        ""));
     }
 
     private ActiveCondition needsPurged(HostPort server) {

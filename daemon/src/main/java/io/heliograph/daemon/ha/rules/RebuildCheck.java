@@ -16,6 +16,7 @@ import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.explain.RebuildText;
+import io.heliograph.daemon.ha.explain.SchemaText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
@@ -44,10 +45,15 @@ public final class RebuildCheck {
     /**
      * @param donor null chooses a healthy replica, or else the master
      * @param method null chooses the clone plugin if the server has loaded it, or else the hook
+     * @param discardedSchemas as in {@link Rebuild.Plan}
      * @param automaticAttempt as in {@link Rebuild.Plan}
      */
     public record Options(
-            @Nullable HostPort donor, @Nullable Method method, boolean discardsErrant, int automaticAttempt) {}
+            @Nullable HostPort donor,
+            @Nullable Method method,
+            boolean discardsErrant,
+            List<String> discardedSchemas,
+            int automaticAttempt) {}
 
     /**
      * What the checking node knows besides the status of the servers.
@@ -87,7 +93,8 @@ public final class RebuildCheck {
 
     /** What a rebuild would do; valid only without {@link #blockers}. */
     public Rebuild.Plan plan() {
-        return new Rebuild.Plan(donor(), method(), options.discardsErrant(), options.automaticAttempt());
+        return new Rebuild.Plan(
+                donor(), method(), options.discardsErrant(), options.discardedSchemas(), options.automaticAttempt());
     }
 
     /** Why a rebuild cannot begin; empty if it can. */
@@ -100,7 +107,7 @@ public final class RebuildCheck {
     /** Why the server must not be erased now; empty if it may be, once it has left the semi-sync set, and its errant transactions are saved. */
     List<Blocker> blockersOfErasure() {
         return checkCluster().or(this::checkRecipient).map(List::of).orElseGet(() -> Stream.of(
-                        checkDependents(), checkMethod(), checkErrant(), checkDonor(donor()))
+                        checkDependents(), checkMethod(), checkErrant(), checkDonor(donor()), checkSchemas())
                 .flatMap(Optional::stream)
                 .toList());
     }
@@ -110,6 +117,12 @@ public final class RebuildCheck {
         List<String> warnings = new ArrayList<>();
         if (options.discardsErrant()) {
             warnings.add(RebuildText.discards(errant()));
+        }
+        if (!uniqueSchemas().isEmpty()) {
+            warnings.add(SchemaText.discards(uniqueSchemas()));
+        }
+        if (facts(server).filter(each -> each.schemas().isComplete()).isEmpty()) {
+            warnings.add(SchemaText.unlistedSchemas(server));
         }
         if (donor().equals(master)) {
             warnings.add(RebuildText.masterIsDonor(master));
@@ -262,6 +275,40 @@ public final class RebuildCheck {
                 : blocker(Kind.ERRANT_TRANSACTIONS, server, RebuildText.needsSaving(errant()));
     }
 
+    /** A schema that was created without the binary log leaves no errant transaction. */
+    private Optional<Blocker> checkSchemas() {
+        MissingPrivileges missing =
+                facts(server).map(each -> each.schemas().missing()).orElse(MissingPrivileges.NONE);
+        if (!missing.isEmpty() && (method() == Method.CLONE || options.automaticAttempt() > 0)) {
+            return blocker(Kind.MISSING_PRIVILEGES, server, SchemaText.hiddenSchemas(missing));
+        }
+        List<String> unconfirmed = uniqueSchemas().stream()
+                .filter(name -> !options.discardedSchemas().contains(name))
+                .toList();
+        if (unconfirmed.isEmpty()) {
+            return Optional.empty();
+        }
+        return facts(master).isEmpty()
+                ? cannotBeInspected(master)
+                : blocker(Kind.UNIQUE_SCHEMAS, server, SchemaText.onlyOnRecipient(unconfirmed));
+    }
+
+    /** The schemas of the recipient that neither the master nor the donor has; sorted. */
+    List<String> uniqueSchemas() {
+        Set<String> ofMaster = schemas(master);
+        Set<String> ofDonor = schemas(donor());
+        return isEmpty(server)
+                ? List.of()
+                : schemas(server).stream()
+                        .filter(name -> !ofMaster.contains(name) && !ofDonor.contains(name))
+                        .sorted()
+                        .toList();
+    }
+
+    private Set<String> schemas(HostPort of) {
+        return facts(of).map(each -> each.schemas().names()).orElse(Set.of());
+    }
+
     private boolean isStopped() {
         return recipient.state() == ProbeResult.State.REFUSING;
     }
@@ -328,7 +375,15 @@ public final class RebuildCheck {
 
     private Optional<Blocker> checkDonor(HostPort donor) {
         return checkFitness(donor)
-                .or(() -> method() == Method.CLONE ? checkClone(donor, CopyFacts::missingAsDonor) : Optional.empty());
+                .or(() -> method() == Method.CLONE
+                        ? checkClone(donor, CopyFacts::missingAsDonor).or(() -> checkTables(donor))
+                        : Optional.empty());
+    }
+
+    private Optional<Blocker> checkTables(HostPort donor) {
+        return facts(donor)
+                .flatMap(each -> SchemaText.whyNotCloneable(each.tables()))
+                .map(why -> Blocker.about(Kind.UNCLONEABLE_TABLES, donor, why));
     }
 
     private Optional<Blocker> checkFitness(HostPort donor) {

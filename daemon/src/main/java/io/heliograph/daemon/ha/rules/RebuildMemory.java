@@ -52,6 +52,9 @@ public final class RebuildMemory {
         Rebuild.Progress hookProgress = Rebuild.Progress.NONE;
         int jobCount;
 
+        /** Whether the recipient and the donor are being inspected again, because nothing else delays the erasure. */
+        boolean hasRenewedFacts;
+
         /** The permission that this node has proposed, until it starts a job. */
         Rebuild.@Nullable Erasure unusedErasure;
 
@@ -127,6 +130,10 @@ public final class RebuildMemory {
         facts.put(server, result);
     }
 
+    void expireFacts(HostPort server, Moment at) {
+        changedAt.put(server, at);
+    }
+
     void stoppedClone(HostPort server, Moment at) {
         stoppedClones.add(server);
         changedAt.put(server, at);
@@ -148,12 +155,19 @@ public final class RebuildMemory {
     Optional<Outcome<CopyFacts>> facts(HostPort server, ServerStatus current, Moment now) {
         Moment changed = changedAt.get(server);
         return Optional.ofNullable(facts.get(server))
-                .filter(read -> !now.isAfter(read.received().plus(FACTS_TTL))
+                .filter(read -> !now.isAfter(read.received().plus(FACTS_TTL.plus(restAfter(read.value()))))
                         && (changed == null || !changed.isAfter(read.sent())))
                 .map(Sample::value)
                 .filter(read -> read.result()
                         .map(each -> each.runId().equals(current.runId()))
                         .orElse(true));
+    }
+
+    /** Keeps a rebuild that waits from scanning a server with very many tables all the time. */
+    private static Duration restAfter(Outcome<CopyFacts> read) {
+        return read.result()
+                .map(each -> each.tables().scanTime().multipliedBy(10))
+                .orElse(Duration.ZERO);
     }
 
     boolean isRefreshDue(HostPort server, ServerStatus current, Moment now) {

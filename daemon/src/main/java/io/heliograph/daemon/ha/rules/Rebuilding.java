@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.rules;
 
+import io.heliograph.command.MissingSchemas;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Rebuild.Phase;
 import io.heliograph.command.RoleState;
@@ -13,9 +14,11 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.Tables;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.explain.RebuildText;
+import io.heliograph.daemon.ha.explain.SchemaText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
@@ -166,8 +169,8 @@ final class Rebuilding {
         if (!inspectAll()) {
             return POLL;
         }
-        RebuildCheck check = check(
-                new RebuildCheck.Options(null, null, false, AutoRebuild.dueAttempt(cluster, server, now.millis())));
+        RebuildCheck check = check(new RebuildCheck.Options(
+                null, null, false, List.of(), AutoRebuild.dueAttempt(cluster, server, now.millis())));
         return check.blockers().stream().map(Blocker::kind).anyMatch(TRANSIENT_BLOCKERS::contains)
                 ? List.of()
                 : commit(state.withNewRebuild(
@@ -193,13 +196,27 @@ final class Rebuilding {
             return POLL;
         }
         RebuildCheck check = checkAgain();
-        return Round.firstOf(
+        List<Action> pending = Round.firstOf(
                 () -> checkBlockers(check),
                 this::stopWrites,
                 this::leaveService,
                 () -> save(check.errant()),
-                () -> awaitDonor(check.errant()),
-                () -> permitErasure(check.errant()));
+                () -> awaitDonor(check.errant()));
+        if (!pending.isEmpty()) {
+            work().hasRenewedFacts = false;
+            return pending;
+        }
+        if (work().hasRenewedFacts) {
+            work().hasRenewedFacts = false;
+            return permitErasure(check.errant(), check.uniqueSchemas());
+        }
+        // no GTID need show a schema or table that was created since the last inspection
+        work().hasRenewedFacts = true;
+        List.of(server, rebuild().plan().donor()).forEach(each -> {
+            memory.rebuilds().expireFacts(each, now.monotonic());
+            reads.add(new Action.ReadCopyFacts(each));
+        });
+        return POLL;
     }
 
     /** An operator has confirmed the donor. An automatic rebuild takes another one if it must. */
@@ -209,6 +226,7 @@ final class Rebuilding {
                 plan.isAutomatic() ? null : plan.donor(),
                 plan.method(),
                 plan.discardsErrant(),
+                plan.discardedSchemas(),
                 plan.automaticAttempt()));
     }
 
@@ -310,7 +328,7 @@ final class Rebuilding {
                 : await(donor, RebuildText.donorIsBehind(server));
     }
 
-    private List<Action> permitErasure(GtidSet errant) {
+    private List<Action> permitErasure(GtidSet errant, List<String> uniqueSchemas) {
         if (work().jobCount >= MAX_JOBS) {
             return fail(RebuildText.KEEPS_CHANGING);
         }
@@ -326,6 +344,9 @@ final class Rebuilding {
         work().unusedErasure = copying.erasure();
         if (copying.plan().discardsErrant()) {
             copying = copying.with(step(Step.Type.DATA_LOSS, RebuildText.discards(errant)));
+        }
+        if (!uniqueSchemas.isEmpty()) {
+            copying = copying.with(step(Step.Type.DATA_LOSS, SchemaText.discards(uniqueSchemas)));
         }
         return advanceTo(
                 withOtherHolders(isStopped() ? errantOfOthers() : errant).with(server, Flag.INCOMPLETE),
@@ -483,7 +504,25 @@ final class Rebuilding {
         } else if (recipient.writable()) {
             return insist(new Operation.Fence());
         }
+        return Round.firstOf(this::checkClonedTables, this::beginCatchUp);
+    }
+
+    /** A clone does not block DDL, so the donor can have got a table outside InnoDB since it was checked. */
+    private List<Action> checkClonedTables() {
+        if (rebuild().plan().method() != Rebuild.Method.CLONE) {
+            return List.of();
+        }
+        Outcome<CopyFacts> facts = facts(server);
+        Tables tables = facts.result().map(CopyFacts::tables).orElse(null);
+        if (tables == null) {
+            return await(server, ServerClauses.cannotBeProbed(facts.message()));
+        }
+        return tables.persistent().isEmpty() ? List.of() : fail(SchemaText.emptiedByClone(tables));
+    }
+
+    private List<Action> beginCatchUp() {
         RoleState replaced = AutoRebuild.withoutEvidence(state, server)
+                .withMissingSchemas(server, MissingSchemas.NOT_COMPARED)
                 .withAmbiguousGtids(server, "")
                 .withErrantGtids(server, "")
                 .without(

@@ -7,8 +7,10 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.Schemas;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.SourceTls;
+import io.heliograph.daemon.db.Tables;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.MySqlAdmin;
 import io.heliograph.daemon.db.client.MySqlClone;
@@ -160,6 +162,19 @@ public final class AdminConnections implements AutoCloseable {
     /** Carries out {@link Call.DisconnectWriters}, on a connection of its own. */
     public Outcome<Integer> disconnectWriters(HostPort server) {
         return withoutLock(server, admin -> admin::disconnectWriters);
+    }
+
+    /** Carries out {@link Call.ReadSchemas}, on a connection of its own. */
+    public Outcome<Schemas> schemas(HostPort server) {
+        return withoutLock(server, admin -> admin::schemas);
+    }
+
+    /** Carries out {@link Call.ReadTables}, on a connection of its own. */
+    public Outcome<Tables> tables(HostPort server) {
+        return withoutLock(server, admin -> () -> {
+            admin.status();
+            return admin.tables();
+        });
     }
 
     /** Carries out {@link Call.ReadCopyFacts}, on a connection of its own. */

@@ -19,6 +19,7 @@ import io.heliograph.daemon.db.client.ReplicationTest;
 import io.heliograph.daemon.db.client.ServerRequest;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.ha.explain.RebuildText;
+import io.heliograph.daemon.ha.explain.SchemaText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Checklist;
 import io.heliograph.daemon.ha.model.Checklist.Check;
@@ -192,9 +193,10 @@ public final class Doctor {
      */
     public Checklist check(
             RegisteredCluster cluster, Origin origin, boolean includesRebuild, Set<String> allowedUsers) {
-        LoginCheck.Rebuilds rebuilds = controller.isConfigured(Hook.REBUILD)
-                ? LoginCheck.Rebuilds.WITH_HOOK
-                : LoginCheck.Rebuilds.WITHOUT_HOOK;
+        // one hook serves all clusters, and may be able to copy only MariaDB
+        LoginCheck.Rebuilds rebuilds = controller.isConfigured(Hook.REBUILD) && !includesRebuild
+                ? LoginCheck.Rebuilds.CLONE_IF_LOADED
+                : LoginCheck.Rebuilds.CLONE_IF_SUPPORTED;
         return new Examination(
                         cluster,
                         origin,
@@ -785,6 +787,12 @@ public final class Doctor {
         private void checkClonePlugin(HostPort server, CopyFacts facts) {
             if (facts.hasClonePlugin()) {
                 add(server, Need.REBUILD, State.OK, "has the clone plugin");
+                SchemaText.whyNotCloneable(facts.tables())
+                        .ifPresent(why -> add(
+                                server,
+                                Need.REBUILD,
+                                facts.tables().persistent().isEmpty() ? State.UNKNOWN : State.MISSING,
+                                why));
             } else {
                 add(server, Need.REBUILD, State.MISSING, "needs the clone plugin: plugin_load_add = mysql_clone.so");
                 needs(server).clonePlugin = true;

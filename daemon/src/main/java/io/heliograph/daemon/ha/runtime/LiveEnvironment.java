@@ -220,6 +220,10 @@ final class LiveEnvironment implements AutoCloseable {
                     failure -> new CopyResult(CopyResult.Kind.FAILED, failure.toString()));
         } else if (call instanceof Call.ReadHookProgress read) {
             complete(id, () -> rebuilds.progress(read.job()), failure -> Rebuild.Progress.NONE);
+        } else if (call instanceof Call.ReadSchemas read) {
+            onServer(id, read.server(), () -> admins.schemas(read.server()));
+        } else if (call instanceof Call.ReadTables read) {
+            onServer(id, read.server(), () -> admins.tables(read.server()));
         } else if (call instanceof Call.ReadCopyFacts read) {
             onServer(id, read.server(), () -> admins.copyFacts(read.alias(), read.server()));
         } else if (call instanceof Call.ReadLocked read) {

@@ -2,6 +2,7 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Rebuild;
+import io.heliograph.daemon.db.Schemas;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.rules.RebuildCheck;
 import io.heliograph.daemon.ha.runtime.LiveController;
@@ -28,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
 public record RebuildApi(LocalNode node, LiveController controller, WriteService service, WriteHandler writes) {
 
     private static final List<String> FIELDS =
-            List.of("server", "donor", "method", "discardErrant", "expectedErrant", "dryRun");
+            List.of("server", "donor", "method", "discardErrant", "discardSchemas", "expectedErrant", "dryRun");
 
     public void addTo(Router router) {
         router.addSlow(
@@ -46,6 +47,7 @@ public record RebuildApi(LocalNode node, LiveController controller, WriteService
                 Fields.optionalAddress(body, "donor").orElse(null),
                 Json.text(body, "method").map(RebuildApi::method).orElse(null),
                 Json.flag(body, "discardErrant"),
+                discardedSchemas(body),
                 0);
         boolean isDryRun = DryRuns.isRequested(request, body);
         node.catchUp();
@@ -94,5 +96,17 @@ public record RebuildApi(LocalNode node, LiveController controller, WriteService
                 .filter(method -> method.text().equals(text))
                 .findFirst()
                 .orElseThrow(() -> Fields.invalid("method", "should be clone or hook, not '" + text + "'"));
+    }
+
+    private static List<String> discardedSchemas(ObjectNode body) {
+        List<String> names = Json.texts(body, "discardSchemas");
+        if (names.size() > Rebuild.Plan.MAX_DISCARDED_SCHEMAS
+                || names.stream().anyMatch(name -> name.length() > Schemas.MAX_NAME_LENGTH)) {
+            throw Fields.invalid(
+                    "discardSchemas",
+                    "should have at most " + Rebuild.Plan.MAX_DISCARDED_SCHEMAS + " names of up to "
+                            + Schemas.MAX_NAME_LENGTH + " characters");
+        }
+        return names;
     }
 }

@@ -330,6 +330,7 @@ paths:
                 donor: { description: "Default: a healthy replica, or else the master.", $ref: "#/components/schemas/HostPort" }
                 method: { description: "Default: clone, if the server has loaded that plugin.", enum: [clone, hook] }
                 discardErrant: { description: Erase errant transactions without saving them., type: boolean }
+                discardSchemas: { description: Erase these schemas although only this server has them., type: array, maxItems: 100, items: { type: string, maxLength: 64 } }
                 expectedErrant: { description: "Respond with 409 unless errantTransactions is still this, as in a dry run.", type: string }
                 dryRun: { type: boolean, description: Only runs the checks. }
               required: [server]
@@ -1360,7 +1361,7 @@ components:
             suspected-errant-transactions, event-scheduler-off, replication-test-failed, purged-transactions, probe-failed, identity-changed,
             replication-settings, missing-plugin, missing-privileges, unsupported-version, older-version, paused, cooldown, failover-limit, unprotected, hook-veto, asynchronous,
             split-brain, undeliverable, no-quorum, waiting, other-data-centre, restarted,
-            out-of-service, server-in-use, no-donor, version-mismatch, missing-hook]
+            out-of-service, server-in-use, no-donor, version-mismatch, missing-hook, missing-schemas, uncloneable-tables, unique-schemas]
         server: { description: "The server that it is about; null for the cluster.", type: [string, "null"] }
         message: { type: string }
         command: { $ref: "#/components/schemas/Command" }

@@ -36,7 +36,7 @@ class LiveRebuildsTest {
             HostPort.parse("db1:3306"),
             new Rebuild(
                     7,
-                    new Rebuild.Plan(DONOR, Rebuild.Method.HOOK, false, 0),
+                    new Rebuild.Plan(DONOR, Rebuild.Method.HOOK, false, List.of(), 0),
                     Rebuild.Phase.COPYING,
                     new Rebuild.Erasure(1, DONOR, "100", "0-1:1-9", "", false),
                     Rebuild.Progress.NONE,

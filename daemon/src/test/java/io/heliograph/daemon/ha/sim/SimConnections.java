@@ -1,6 +1,5 @@
 package io.heliograph.daemon.ha.sim;
 
-import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
@@ -20,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -179,11 +179,11 @@ final class SimConnections {
         }
     }
 
-    void readCopyFacts(SimServer server, Consumer<Outcome<CopyFacts>> done) {
+    <T> void inspect(SimServer server, Function<SimServer, T> read, Consumer<Outcome<T>> done) {
         query(
                 server.address(),
                 QUERY_TIMEOUT_MILLIS,
-                () -> server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(sim.rebuilds.facts(server)),
+                () -> server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(read.apply(server)),
                 done);
     }
 

@@ -365,8 +365,12 @@ final class SimNode {
                 connections.readPurged(sim.servers.get(read.server()), done::accept);
             } else if (call instanceof Call.TestReplicationLogin test) {
                 connections.testReplicationLogin(sim.servers.get(test.replica()), done::accept);
+            } else if (call instanceof Call.ReadSchemas read) {
+                connections.inspect(sim.servers.get(read.server()), sim.catalogs::schemas, done::accept);
+            } else if (call instanceof Call.ReadTables read) {
+                connections.inspect(sim.servers.get(read.server()), sim.catalogs::tables, done::accept);
             } else if (call instanceof Call.ReadCopyFacts read) {
-                connections.readCopyFacts(sim.servers.get(read.server()), done::accept);
+                connections.inspect(sim.servers.get(read.server()), sim.rebuilds::facts, done::accept);
             } else if (call instanceof Call.SaveErrant save) {
                 sim.rebuilds.save(SimNode.this, save.job(), done::accept);
             } else if (call instanceof Call.Copy copy) {

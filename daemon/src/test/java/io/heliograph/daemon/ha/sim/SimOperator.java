@@ -176,7 +176,16 @@ final class SimOperator {
                 sim.cluster(),
                 read(),
                 server,
-                new RebuildCheck.Options(option(words, "--donor"), null, words.contains("--discard-errant"), 0),
+                new RebuildCheck.Options(
+                        option(words, "--donor"),
+                        null,
+                        words.contains("--discard-errant"),
+                        words.stream()
+                                .dropWhile(word -> !word.equals("--discard-schema"))
+                                .skip(1)
+                                .limit(1)
+                                .toList(),
+                        0),
                 new RebuildCheck.Site(
                         sim.log.state(),
                         sim.setup.hooksOn(sim.leader().index()),

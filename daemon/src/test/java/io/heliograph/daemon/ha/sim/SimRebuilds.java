@@ -101,6 +101,8 @@ final class SimRebuilds {
         return new CopyFacts(
                 Long.toString(server.run()),
                 server.transactions().isEmpty(),
+                sim.catalogs.schemas(server),
+                sim.catalogs.tables(server),
                 sim.setup.canRebuild && !server.isMariaDb() && !withoutPlugin.contains(server),
                 MissingPrivileges.NONE,
                 MissingPrivileges.NONE,
@@ -225,6 +227,7 @@ final class SimRebuilds {
             copy.end(CopyResult.Kind.FAILED, "the donor is lost");
         } else if (sim.now() - copy.erasedAt >= copyMillis) {
             server.restartWithCopyOf(copy.donor, copy.job.isClone(), listsHistory);
+            sim.catalogs.copy(copy.donor, server);
             sim.erasures.onCopied(server);
             recordClone(copy, LastClone.State.COMPLETED);
             copy.end(CopyResult.Kind.COMPLETED, "");

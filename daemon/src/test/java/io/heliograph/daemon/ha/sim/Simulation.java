@@ -73,6 +73,7 @@ final class Simulation {
     final SimLog log = new SimLog(this);
     final Applications applications = new Applications(this);
     final Safety safety = new Safety(this);
+    final SimCatalogs catalogs = new SimCatalogs();
     final SimRebuilds rebuilds = new SimRebuilds(this);
     final Erasures erasures = new Erasures(this);
     final SimOperator operator = new SimOperator(this);

@@ -54,7 +54,7 @@ class RebuildApiTest {
 
     private void begin(int server, int donor) {
         node.masters.beginRebuild(
-                cluster(), db(server), new Rebuild.Plan(db(donor), Rebuild.Method.HOOK, false, 0), "");
+                cluster(), db(server), new Rebuild.Plan(db(donor), Rebuild.Method.HOOK, false, List.of(), 0), "");
     }
 
     private void beginFailover() {
@@ -147,7 +147,7 @@ class RebuildApiTest {
             node.masters.beginRebuild(
                     cluster(),
                     replica.address(),
-                    new Rebuild.Plan(master.address(), Rebuild.Method.HOOK, false, 0),
+                    new Rebuild.Plan(master.address(), Rebuild.Method.HOOK, false, List.of(), 0),
                     "");
 
             assertThat(expect(409, "POST", "/rejoin", server)

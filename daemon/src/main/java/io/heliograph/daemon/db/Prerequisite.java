@@ -74,6 +74,19 @@ public enum Prerequisite {
             "set binlog_format = ROW",
             Setup.WARNS,
             Use.NO_LOSS),
+    INNODB_TABLES(
+            Tables::persistentFinding,
+            "a crash can lose their rows, and a clone leaves them empty",
+            "convert them to InnoDB on the master",
+            Setup.WARNS,
+            Use.CLONE,
+            Use.NO_LOSS),
+    NO_MEMORY_TABLES(
+            Tables::memoryFinding,
+            "a restart empties them, which gives a replica an errant transaction",
+            "convert them to InnoDB on the master",
+            Setup.WARNS,
+            Use.NO_LOSS),
     REPLICATION_AT_STARTUP(
             Prerequisite::checkStartup,
             "replication stays stopped after a restart",
@@ -103,6 +116,7 @@ public enum Prerequisite {
         RESUMPTION("resuming the server automatically as the master after its restart"),
         CANDIDATE("the server as a candidate"),
         DONOR("the server as a donor"),
+        CLONE("the server as the donor of a clone"),
         ACKS("the server as a sender of ACKs"),
         REPLACEMENT("every candidate while the server is the master"),
         NO_LOSS("the promise of no loss, for the affected writes");

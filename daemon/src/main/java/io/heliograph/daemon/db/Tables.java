@@ -2,6 +2,7 @@ package io.heliograph.daemon.db;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
@@ -12,7 +13,14 @@ import java.util.stream.Collectors;
  * @param scanTime how long the query took
  */
 public record Tables(List<Engine> engines, String whyUnknown, Duration scanTime) {
-    public static final Tables NONE = new Tables(List.of(), "", Duration.ZERO);
+    /** The keys of the {@link #settings}. */
+    private static final String PERSISTENT = "tables_outside_innodb";
+
+    private static final String IN_MEMORY = "tables_in_memory";
+    private static final String WHY_UNKNOWN = "tables_unknown";
+
+    /** The nodes send each other the findings in every round. */
+    private static final int MAX_FINDING = 500;
 
     /**
      * The tables of one storage engine. All names are safe to print.
@@ -52,5 +60,34 @@ public record Tables(List<Engine> engines, String whyUnknown, Duration scanTime)
     /** For example {@code shop.rates, shop.zones (MyISAM), shop.cache (MEMORY)}. */
     public static String names(List<Engine> engines) {
         return engines.stream().map(Engine::toString).collect(Collectors.joining(", "));
+    }
+
+    /** What a {@link ServerStatus} carries of this result, for the checks of {@link Prerequisite}. */
+    public Map<String, String> settings() {
+        return Map.of(
+                PERSISTENT,
+                finding("has tables outside InnoDB: ", persistent()),
+                IN_MEMORY,
+                finding("keeps tables only in memory: ", inMemory()),
+                WHY_UNKNOWN,
+                whyUnknown);
+    }
+
+    private static String finding(String start, List<Engine> engines) {
+        String text = engines.isEmpty() ? "" : start + names(engines);
+        return text.length() > MAX_FINDING ? text.substring(0, MAX_FINDING) + "..." : text;
+    }
+
+    static String persistentFinding(ServerStatus status) {
+        return status.settings().getOrDefault(PERSISTENT, "");
+    }
+
+    static String memoryFinding(ServerStatus status) {
+        return status.settings().getOrDefault(IN_MEMORY, "");
+    }
+
+    /** The {@link #whyUnknown} of this node's last listing; empty if it was complete, or there was none. */
+    public static String whyUnknownIn(ServerStatus status) {
+        return status.settings().getOrDefault(WHY_UNKNOWN, "");
     }
 }

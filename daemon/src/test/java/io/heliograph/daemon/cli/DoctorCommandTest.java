@@ -156,6 +156,7 @@ class DoctorCommandTest {
 
         assertThat(doctor.out()).contains(expected);
         assertThat(statements)
+                .map(sql -> sql.replaceFirst("^/\\*M! set statement .* for \\*/\\s", ""))
                 .filteredOn(sql -> !sql.matches("(?s)(select|with recursive|show|set session|begin not atomic) .*"))
                 .allMatch(sql -> sql.contains("'heliograph'"), "is about the temporary channel");
         assertThat(doctor.exitCode())

@@ -174,6 +174,42 @@ class RebuildIT {
     }
 
     @Test
+    void when_a_memory_table_makes_a_restarted_replica_errant_then_the_advice_names_it_and_works() throws Exception {
+        start(Product.MARIADB, 3);
+        String table = "heliograph.cache (MEMORY)";
+        servers.run(1, "create table cache (id int) engine = MEMORY", "insert into notes values (50, 'with cache')");
+        awaitEqualData(3);
+        servers.kill(3);
+        servers.startAgain(3);
+        servers.query(3, "select count(*) from cache");
+
+        eventually("the advice", () -> assertThat(topology().path("conditions"))
+                .filteredOn(each -> each.path("name").asText().equals("errant-transactions"))
+                .singleElement()
+                .asString()
+                .containsSubsequence(table, "First convert", "heliograph rebuild"));
+        eventually("the condition", () -> assertThat(conditions()).contains("unmet-prerequisite"));
+        assertThat(group.awaitLeader()
+                        .post(ORDERS + "/doctor", Map.of())
+                        .orThrow()
+                        .toString())
+                .contains(table);
+        assertThat(heliograph(0, "rebuild orders " + address(3) + " --dry-run")).contains(table);
+        assertThat(heliograph(0, "switchover orders --dry-run --ignore undeliverable --ignore privileged-client"))
+                .contains(table);
+
+        servers.run(1, "alter table cache engine = InnoDB", "insert into notes values (51, 'converted')");
+        awaitEqualData(2);
+        awaitCompletion(beginRebuild(3), 3);
+        servers.query(3, "select count(*) from cache");
+        heliograph(0, "cluster configure orders --no-auto-failover");
+        servers.run(1, "create table rates (id int) engine = MyISAM");
+        assertThat(heliograph(0, "cluster configure orders --auto-failover"))
+                .contains("heliograph.rates (MyISAM)")
+                .doesNotContain(table);
+    }
+
+    @Test
     void when_an_operator_uses_the_page_then_a_rebuild_is_shown_aborted_and_repeated() throws Exception {
         start(Product.MARIADB, 3);
         Page page = closedLater(new Page());

@@ -6,6 +6,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.Tables;
 import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
@@ -191,8 +192,13 @@ final class AdminSession implements AutoCloseable {
     }
 
     ServerStatus refresh() throws ServerError, IOException {
-        last = session().status(TIMEOUT, probe.binlogFilters(address));
+        last = session().status(TIMEOUT, runId -> probe.inspected(address, runId));
         return last;
+    }
+
+    /** See {@link DatabaseProbe#rememberTables}. */
+    void remember(Tables tables, boolean hasTimedOut) {
+        probe.rememberTables(address, tables, hasTimedOut);
     }
 
     /** Reads the filters of the binary log, which every later status of this server process includes. */

@@ -32,7 +32,11 @@ final class CatalogQueries {
     private static final int MAX_ENGINES = 10;
     private static final int MAX_TABLES_PER_ENGINE = 10;
 
-    private static final Duration SCAN_TIMEOUT = Duration.ofSeconds(10);
+    static final Duration FULL_SCAN = Duration.ofSeconds(10);
+
+    /** For a check that only warns, and for which an operator waits. */
+    static final Duration QUICK_SCAN = Duration.ofSeconds(1);
+
     private static final Set<String> TIMEOUT_ERRORS = Set.of("1969", "3024");
 
     private static final String SCHEMAS =
@@ -49,12 +53,12 @@ final class CatalogQueries {
     /** With only these columns, neither product opens a table. BLACKHOLE and FEDERATED store no rows. */
     private static final String TABLES =
             """
-            select engine as engine, count(*) as total,
+            /*M! set statement group_concat_max_len = 4096, max_statement_time = %d for */
+            select /*+ max_execution_time(%d) set_var(group_concat_max_len = 4096) */ engine as engine, count(*) as total,
               group_concat(table_schema, '.', table_name order by table_schema, table_name separator 0x0a) as names
             from information_schema.tables
             where cast(table_schema as binary) not in ('%s') and engine not in ('InnoDB', 'BLACKHOLE', 'FEDERATED')
-            group by engine order by engine"""
-                    .formatted(String.join("', '", SYSTEM_SCHEMAS));
+            group by engine order by engine""";
 
     private CatalogQueries() {}
 
@@ -95,29 +99,34 @@ final class CatalogQueries {
         throw new ServerError("it has too many schemas to compare: the limit is " + MAX_PAGES * SCHEMAS_PER_PAGE);
     }
 
-    /** Needs an open session. The server itself ends a scan that takes too long. */
-    static Tables tables(AdminSession admin) throws ServerError, IOException {
+    /**
+     * Needs an open session. Later statuses of the server include the result.
+     *
+     * @param limit whole seconds, after which the server itself ends the scan
+     */
+    static Tables tables(AdminSession admin, Duration limit) throws ServerError, IOException {
         ServerSession session = admin.session();
         MissingPrivileges missing = admin.ofOwnAccount(Privileges.missing(session, List.of(Privileges.LIST_TABLES)));
-        admin.run(
-                "set session group_concat_max_len = 4096 /*M! , max_statement_time = %d */ /*!80000 , max_execution_time = %d */"
-                        .formatted(SCAN_TIMEOUT.toSeconds(), SCAN_TIMEOUT.toMillis()));
+        String query = TABLES.formatted(limit.toSeconds(), limit.toMillis(), String.join("', '", SYSTEM_SCHEMAS));
         long begin = System.nanoTime();
         try {
-            List<Tables.Engine> engines = session.run(TABLES, SCAN_TIMEOUT.plus(AdminSession.TIMEOUT)).stream()
+            List<Tables.Engine> engines = session.run(query, limit.plus(AdminSession.TIMEOUT)).stream()
                     .limit(MAX_ENGINES)
                     .map(CatalogQueries::engine)
                     .toList();
-            return new Tables(
+            Tables tables = new Tables(
                     engines,
                     missing.isEmpty() ? "" : "the admin user does not see all tables; " + missing.advice(),
                     Duration.ofNanos(System.nanoTime() - begin));
+            admin.remember(tables, false);
+            return tables;
         } catch (ServerError e) {
             if (!TIMEOUT_ERRORS.contains(e.code())) {
                 throw e;
             }
-            return Tables.unknown(
-                    "listing its tables takes more than " + SCAN_TIMEOUT.toSeconds() + " s", SCAN_TIMEOUT);
+            Tables unknown = Tables.unknown("listing its tables takes more than " + limit.toSeconds() + " s", limit);
+            admin.remember(unknown, true);
+            return unknown;
         }
     }
 

@@ -52,7 +52,7 @@ final class CopyQueries {
                 isEmpty(admin, schemas),
                 schemas,
                 hasPlugin && lastClone.state() != LastClone.State.RUNNING
-                        ? CatalogQueries.tables(admin)
+                        ? CatalogQueries.tables(admin, CatalogQueries.FULL_SCAN)
                         : Tables.unknown("it cannot be cloned now", Duration.ZERO),
                 hasPlugin,
                 missing,

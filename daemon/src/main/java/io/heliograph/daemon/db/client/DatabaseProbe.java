@@ -4,6 +4,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
+import io.heliograph.daemon.db.Tables;
 import io.heliograph.net.HostPort;
 import io.heliograph.net.NameLookup;
 import io.netty.bootstrap.Bootstrap;
@@ -22,6 +23,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -136,6 +138,9 @@ public final class DatabaseProbe implements AutoCloseable {
      * does not query them: on MariaDB, the privilege also reveals all data, and the statement waits while commits hang.
      */
     private final Map<HostPort, Map<String, Map<String, String>>> binlogFilters = new ConcurrentHashMap<>();
+
+    /** The {@link Tables#settings} of each server's last listing. They outlast a restart, as the tables do. */
+    private final Map<HostPort, Map<String, String>> tables = new ConcurrentHashMap<>();
 
     /** Last known address of each host that this node connects to. */
     private final Map<String, InetAddress> addresses = new ConcurrentHashMap<>();
@@ -301,12 +306,20 @@ public final class DatabaseProbe implements AutoCloseable {
 
     private CompletableFuture<ServerStatus> status(HostPort server, SqlConnection connection, Duration maxAge) {
         return isMySql
-                ? StatusQueries.mysql(connection, maxAge, binlogFilters(server))
+                ? StatusQueries.mysql(connection, maxAge, runId -> inspected(server, runId))
                 : StatusQueries.postgresql(connection);
     }
 
-    Map<String, Map<String, String>> binlogFilters(HostPort server) {
-        return binlogFilters.getOrDefault(server, Map.of());
+    /** The settings that the admin user has read, and that every status of this server process includes. */
+    Map<String, String> inspected(HostPort server, String runId) {
+        Map<String, String> settings = new HashMap<>(tables.getOrDefault(server, Map.of()));
+        settings.putAll(binlogFilters.getOrDefault(server, Map.of()).getOrDefault(runId, Map.of()));
+        return settings;
+    }
+
+    /** Adds a listing to every later status. One that has timed out replaces no earlier one. */
+    void rememberTables(HostPort server, Tables listing, boolean hasTimedOut) {
+        tables.merge(server, listing.settings(), (earlier, later) -> hasTimedOut ? earlier : later);
     }
 
     void rememberBinlogFilters(HostPort server, String runId, Map<String, String> filters) {
@@ -452,6 +465,7 @@ public final class DatabaseProbe implements AutoCloseable {
     public void forget(HostPort server) {
         idle.remove(server);
         binlogFilters.remove(server);
+        tables.remove(server);
         aliases.remove(server);
         Headroom headroom = headrooms.remove(server);
         if (headroom != null) {

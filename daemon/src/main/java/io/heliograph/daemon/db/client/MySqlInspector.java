@@ -94,6 +94,17 @@ public final class MySqlInspector implements AutoCloseable {
         return admin.status();
     }
 
+    /** As {@link #statusWithBinlogFilters}, and also lists the {@link Tables}, if that takes at most a second. */
+    public synchronized ServerStatus statusWithPrerequisites() throws ServerError, IOException {
+        ServerStatus status = statusWithBinlogFilters();
+        try {
+            CatalogQueries.tables(admin, CatalogQueries.QUICK_SCAN);
+        } catch (ServerError | IOException e) {
+            return status;
+        }
+        return admin.status();
+    }
+
     /** The result of the last successful {@link #status}. */
     public ServerStatus last() {
         return admin.last();
@@ -120,7 +131,7 @@ public final class MySqlInspector implements AutoCloseable {
 
     /** Can take ten seconds on a server with very many tables. */
     public synchronized Tables tables() throws ServerError, IOException {
-        return CatalogQueries.tables(admin);
+        return CatalogQueries.tables(admin, CatalogQueries.FULL_SCAN);
     }
 
     /** By host, whether each account of a user may clone from this MySQL server; empty if it has none, or if this node's user may not see them. */

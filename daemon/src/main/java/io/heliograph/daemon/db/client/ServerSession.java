@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 
 /**
  * A session on a MySQL or MariaDB server. The first I/O error or timeout closes it.
@@ -57,11 +58,12 @@ final class ServerSession implements AutoCloseable {
 
     /** Queries the server's status. Throws like {@link #run}. */
     ServerStatus status(Duration timeout) throws ServerError, IOException {
-        return status(timeout, Map.of());
+        return status(timeout, runId -> Map.of());
     }
 
     /** @param inspected see {@link StatusQueries#mysql} */
-    ServerStatus status(Duration timeout, Map<String, Map<String, String>> inspected) throws ServerError, IOException {
+    ServerStatus status(Duration timeout, Function<String, Map<String, String>> inspected)
+            throws ServerError, IOException {
         return await(StatusQueries.mysql(connection, Duration.ZERO, inspected), timeout);
     }
 

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The queries for a {@link ServerStatus}, and the conversion of their rows. A failed query fails the future like {@link SqlConnection#query}. */
@@ -160,7 +161,7 @@ final class StatusQueries {
      * @param inspected by {@link ServerStatus#runId}, further settings that an earlier query has read
      */
     static CompletableFuture<ServerStatus> mysql(
-            SqlConnection connection, Duration maxAge, Map<String, Map<String, String>> inspected) {
+            SqlConnection connection, Duration maxAge, Function<String, Map<String, String>> inspected) {
         var status = select(connection, MYSQL_STATUS);
         // the queries that will be needed share one round trip
         boolean mayHaveSource = connection.noSourceNanos == null;
@@ -170,7 +171,7 @@ final class StatusQueries {
         return status.thenCompose(rows -> {
             Map<String, String> role = rows.get(0);
             Map<String, String> settings = settings(connection, role);
-            settings.putAll(inspected.getOrDefault(role.getOrDefault("run", ""), Map.of()));
+            settings.putAll(inspected.apply(role.getOrDefault("run", "")));
             Flavor flavor = Flavor.of(settings.getOrDefault("version", ""));
             boolean isGroup =
                     !settings.getOrDefault("group_replication_group_name", "").isEmpty();

@@ -104,7 +104,7 @@ public sealed interface Call<R> {
     /** Lists the schemas of a server. Takes no lock. */
     record ReadSchemas(HostPort server) implements Call<Outcome<Schemas>> {}
 
-    /** Lists the tables outside InnoDB. Takes no lock. */
+    /** Lists the tables outside InnoDB. Later statuses of the server include the result. Takes no lock. */
     record ReadTables(HostPort server) implements Call<Outcome<Tables>> {}
 
     /** Inspects the recipient or a donor of a rebuild. Takes no lock. */

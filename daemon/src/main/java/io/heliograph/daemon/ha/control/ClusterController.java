@@ -192,6 +192,7 @@ final class ClusterController {
     private final LocalFence localFence;
     private final Reconciler reconciler;
     private final SchemaComparisons schemas;
+    private final TableScans tables;
     private final ConnectionUsage connectionUsage = new ConnectionUsage();
     /** The servers on which the last check found privileges missing. */
     private final Map<HostPort, MissingPrivileges> missingPrivileges = new HashMap<>();
@@ -218,6 +219,7 @@ final class ClusterController {
         this.probes = probes;
         this.settings = settings;
         this.hookSlot = new HookSlot(alias, context);
+        this.tables = new TableScans(context, () -> probes.masterInterval(alias));
         this.schemas = new SchemaComparisons(alias, context, () -> probes.masterInterval(alias));
         this.loop = new AdminLoop(alias, context, this::aliases, this::decide);
         this.reconciler = new Reconciler(alias, context, loop, settings.hooks());
@@ -997,6 +999,7 @@ final class ClusterController {
         }
         if (status != null && current.isWritable) {
             schemas.onProbe(cluster, server, status);
+            tables.onProbe(cluster, server, status);
         }
     }
 

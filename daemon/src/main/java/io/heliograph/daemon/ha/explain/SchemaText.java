@@ -26,6 +26,16 @@ public final class SchemaText {
                 .map(why -> "may have tables that a clone would leave empty: " + why);
     }
 
+    public static String unknownEngines(String why) {
+        return "may have tables outside InnoDB: " + why;
+    }
+
+    /** @param finding of {@link io.heliograph.daemon.db.Prerequisite#NO_MEMORY_TABLES}, on this server */
+    public static String convertBeforeRebuild(HostPort server, String finding) {
+        return server + " " + finding
+                + ". Every restart of a replica empties them with an errant transaction, also after a rebuild. First convert them to InnoDB on the master";
+    }
+
     public static String emptiedByClone(Tables tables) {
         return "the copy has tables that the clone may have left empty: " + Tables.names(tables.persistent());
     }

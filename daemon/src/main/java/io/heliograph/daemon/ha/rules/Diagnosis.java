@@ -263,6 +263,13 @@ public record Diagnosis(
             return shown(verdict, Advice.PROMOTE_AFTER_POSSIBLE_LOSS, Commands.failover(alias));
         }
         String advice = Advice.text(condition, alias, server);
+        if (condition == Condition.ERRANT_TRANSACTIONS) {
+            advice = new Prerequisites(cluster, view)
+                            .memoryTablesAfterRebuildOf(server)
+                            .map(first -> first + ", and only then ")
+                            .orElse("")
+                    + advice;
+        }
         if ((condition == Condition.DEAD_REPLICA || condition == Condition.ERRANT_TRANSACTIONS)
                 && servers.size() <= 2) {
             advice += ConditionText.NEEDS_REPLACEMENT;

@@ -1,9 +1,11 @@
 package io.heliograph.daemon.ha.rules;
 
+import io.heliograph.command.MissingSchemas;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.SchemaText;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.net.HostPort;
@@ -72,6 +74,10 @@ final class LossReport {
         new Prerequisites(round.cluster(), round.view())
                 .hidingLossOn(candidate)
                 .forEach(each -> parts.add(TimelineText.lostUnseen(each.server(), each.finding())));
+        MissingSchemas missing = round.cluster().roles().of(candidate).missingSchemas();
+        if (missing.excludesServer()) {
+            parts.add(TimelineText.lostUnseen(candidate, SchemaText.lacks(missing)));
+        }
         return String.join("; ", parts);
     }
 

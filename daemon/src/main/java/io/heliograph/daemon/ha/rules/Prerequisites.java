@@ -6,6 +6,7 @@ import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.Prerequisite;
 import io.heliograph.daemon.db.Prerequisite.Use;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.SchemaText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -118,6 +119,17 @@ public record Prerequisites(RegisteredCluster cluster, ClusterView view) {
                 .filter(each -> !each.row().ruledOut().isEmpty() && isRelevant(each))
                 .map(Violation::message)
                 .collect(Collectors.joining(". "));
+    }
+
+    /** What the operator must do first if the copy would have MEMORY tables, and so become errant again. */
+    Optional<String> memoryTablesAfterRebuildOf(HostPort server) {
+        // a server that does not replicate keeps the tables that the master has converted
+        return Stream.of(master(), server)
+                .filter(each -> each.equals(master()) || view.get(each).receiving())
+                .flatMap(each -> of(each).stream())
+                .filter(each -> each.row() == Prerequisite.NO_MEMORY_TABLES)
+                .findFirst()
+                .map(each -> SchemaText.convertBeforeRebuild(each.server(), each.finding()));
     }
 
     // ---- identity

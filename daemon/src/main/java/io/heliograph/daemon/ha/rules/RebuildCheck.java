@@ -124,6 +124,7 @@ public final class RebuildCheck {
         if (facts(server).filter(each -> each.schemas().isComplete()).isEmpty()) {
             warnings.add(SchemaText.unlistedSchemas(server));
         }
+        new Prerequisites(cluster, view).memoryTablesAfterRebuildOf(server).ifPresent(warnings::add);
         if (donor().equals(master)) {
             warnings.add(RebuildText.masterIsDonor(master));
         }

@@ -543,7 +543,11 @@ final class Rebuilding {
     /** {@link Roles} attaches the server like any other that is to rejoin. */
     private List<Action> catchUp(BooleanSupplier isAttached) {
         if (state.has(server, Flag.ERRANT) || !recipient.errant().isEmpty()) {
-            return fail(RebuildText.COPY_IS_ERRANT);
+            return fail(RebuildText.COPY_IS_ERRANT
+                    + new Prerequisites(cluster, view)
+                            .memoryTablesAfterRebuildOf(server)
+                            .map(cause -> ": " + cause)
+                            .orElse(""));
         } else if (state.has(server, Flag.NEEDS_PURGED)
                 && recipient.isReachable()
                 && !recipient.isConnected()

@@ -12,6 +12,7 @@ import io.heliograph.daemon.db.ServerNeeds;
 import io.heliograph.daemon.db.ServerNeeds.Account;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.SourceTls;
+import io.heliograph.daemon.db.Tables;
 import io.heliograph.daemon.db.client.LoginCheck;
 import io.heliograph.daemon.db.client.MySqlInspector;
 import io.heliograph.daemon.db.client.ReplicationLogin;
@@ -890,6 +891,13 @@ public final class Doctor {
                 }
             }
             connections.statuses().forEach((server, status) -> {
+                if (!Tables.whyUnknownIn(status).isEmpty()) {
+                    add(
+                            server,
+                            Need.AUTO_FAILOVER,
+                            State.WARNING,
+                            SchemaText.unknownEngines(Tables.whyUnknownIn(status)));
+                }
                 if (!Filters.isBinaryLogKnown(status)) {
                     add(
                             server,

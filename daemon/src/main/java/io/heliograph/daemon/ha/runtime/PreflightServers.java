@@ -22,18 +22,21 @@ final class PreflightServers implements AutoCloseable {
     /** A new connection needs several round trips to log in. */
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
+    private static final Outcome<ServerStatus> TIMED_OUT =
+            Outcome.failed(Outcome.State.UNREACHABLE, "no response in time");
+
     private final Map<HostPort, MySqlInspector> connections = new HashMap<>();
     private final Map<HostPort, Outcome<ServerStatus>> outcomes = new LinkedHashMap<>();
 
     /**
      * Probes the servers in parallel, and waits for them.
      *
-     * @param readsBinlogFilters see {@link MySqlInspector#statusWithBinlogFilters}
+     * @param readsPrerequisites see {@link MySqlInspector#statusWithPrerequisites}
      */
     PreflightServers(
             List<HostPort> servers,
             Function<HostPort, MySqlInspector> connect,
-            boolean readsBinlogFilters,
+            boolean readsPrerequisites,
             Executor threads) {
         Map<HostPort, CompletableFuture<Outcome<ServerStatus>>> probes = new LinkedHashMap<>();
         for (HostPort server : servers) {
@@ -43,14 +46,19 @@ final class PreflightServers implements AutoCloseable {
                     server,
                     CompletableFuture.supplyAsync(
                                     () -> ServerRequest.outcomeOf(
-                                            readsBinlogFilters ? admin::statusWithBinlogFilters : admin::status),
+                                            readsPrerequisites ? admin::statusWithPrerequisites : admin::status),
                                     threads)
-                            .completeOnTimeout(
-                                    Outcome.failed(Outcome.State.UNREACHABLE, "no response in time"),
-                                    TIMEOUT.toMillis(),
-                                    TimeUnit.MILLISECONDS));
+                            .completeOnTimeout(TIMED_OUT, TIMEOUT.toMillis(), TimeUnit.MILLISECONDS));
         }
-        probes.forEach((server, probe) -> outcomes.put(server, probe.join()));
+        probes.forEach((server, probe) -> {
+            Outcome<ServerStatus> outcome = probe.join();
+            // a server that has sent its status is reachable, however long its prerequisites take
+            ServerStatus status =
+                    Objects.requireNonNull(connections.get(server)).last();
+            outcomes.put(
+                    server,
+                    outcome.equals(TIMED_OUT) && !status.equals(ServerStatus.UNKNOWN) ? Outcome.ok(status) : outcome);
+        });
     }
 
     MySqlInspector get(HostPort server) {

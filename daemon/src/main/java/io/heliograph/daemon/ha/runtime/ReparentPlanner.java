@@ -112,11 +112,11 @@ public final class ReparentPlanner {
         return connect(cluster, true);
     }
 
-    private PreflightServers connect(RegisteredCluster cluster, boolean readsBinlogFilters) {
+    private PreflightServers connect(RegisteredCluster cluster, boolean readsPrerequisites) {
         return new PreflightServers(
                 cluster.monitoring().orElseThrow().servers(),
                 server -> admin(cluster, server),
-                readsBinlogFilters,
+                readsPrerequisites,
                 threads);
     }
 
@@ -477,7 +477,7 @@ public final class ReparentPlanner {
     /** Those of these settings that a server still lacks, or that it cannot be asked about. */
     private Map<HostPort, String> stillMissing(
             RegisteredCluster planned, ClusterSettings settings, Map<HostPort, String> before) {
-        try (PreflightServers servers = connect(planned)) {
+        try (PreflightServers servers = connect(planned, false)) {
             ClusterView view = view(planned, servers);
             Map<HostPort, String> missing = new LinkedHashMap<>(
                     new SetupCheck(planned.withPolicy(settings.policy()), settings, view).missingSettings());

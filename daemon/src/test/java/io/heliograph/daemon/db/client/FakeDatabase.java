@@ -440,6 +440,9 @@ public final class FakeDatabase implements AutoCloseable {
         if (query.startsWith("select repl_slave_priv") && query.contains("'127.0.0.1'")) {
             return List.of(Map.of("granted", "Y"));
         }
+        if (query.contains("from information_schema.tables")) {
+            return List.of();
+        }
         if (query.startsWith("select current_role")) {
             return List.of(Map.of("roles", "NONE"));
         }

@@ -6,6 +6,7 @@ import io.heliograph.command.MissingSchemas;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Rebuild.Phase;
 import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Tables;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.Condition;
@@ -236,6 +237,7 @@ class SchemaScenarioTest extends Scenario {
         expectNoPromotion(15_000);
         heliograph("failover orders --candidate db2:3306 --force");
         expectMaster(db2, 20_000);
+        assertThat(steps(Step.Type.DATA_LOSS)).contains("shop");
     }
 
     @Test

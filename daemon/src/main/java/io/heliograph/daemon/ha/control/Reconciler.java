@@ -296,8 +296,7 @@ final class Reconciler {
         newlyFlagged(before, next, Flag.ERRANT)
                 .forEach(server -> context.log(
                         Level.WARN,
-                        "Errant transactions found in " + alias + ": " + server + " has transactions that " + master
-                                + " lacks"));
+                        "Errant transactions found in " + alias + ": " + server + " has diverged from " + master));
         newlyFlagged(before, next, Flag.NEEDS_PURGED)
                 .forEach(server -> context.log(
                         Level.WARN,

@@ -11,10 +11,12 @@ public final class Advice {
 
     public static final String REJOIN_IS_PENDING = "its rejoin is pending; a pause or maintenance delays it";
 
-    public static final String PROMOTE_AFTER_POSSIBLE_LOSS =
-            "promote a replica. The master " + ServerClauses.MAY_HAVE_LOST_COMMITS;
-
     private Advice() {}
+
+    public static String promoteAfterPossibleLoss(HostPort master) {
+        return "promote a replica. The master " + ServerClauses.MAY_HAVE_LOST_COMMITS
+                + ". If no replica can be brought back, accept an unknown loss with " + Commands.makeWritable(master);
+    }
 
     /** For a server that does not replicate, and can rejoin. */
     public static String rejoin(String alias, HostPort server) {

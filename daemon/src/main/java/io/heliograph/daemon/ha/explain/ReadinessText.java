@@ -86,12 +86,17 @@ public final class ReadinessText {
     public static final String ADVICE_BEFORE_FORCE =
             ". Bring that replica or the master back; if you cannot, power the master off and force a failover, which loses such a write";
 
-    public static final String BRING_MASTER_BACK =
-            ". Bring the master back. If you force a failover instead, the data loss is unknown";
+    public static String notVerifiedYet(HostPort server) {
+        return "the semi-sync replica " + server
+                + " is not verified yet, because the server or its replication has just started";
+    }
 
-    public static String semiSyncReplicaUnverified(HostPort server) {
+    public static String mayHaveDiscardedWrites(HostPort server) {
         return "the semi-sync replica " + server + " " + ServerClauses.UNVERIFIED;
     }
+
+    public static final String BRING_MASTER_BACK =
+            ". Bring the master back. If you force a failover instead, the data loss is unknown";
 
     public static String possiblePartition(HostPort replica, boolean isMasterAlive) {
         return replica

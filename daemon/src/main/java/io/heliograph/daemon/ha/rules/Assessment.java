@@ -362,8 +362,9 @@ public record Assessment(
             return Optional.of(new Blocker(
                     Blocker.Kind.RESTARTED,
                     server,
-                    ReadinessText.semiSyncReplicaUnverified(server)
-                            + (isMasterAlive() ? "" : ReadinessText.BRING_MASTER_BACK),
+                    isMasterAlive()
+                            ? ReadinessText.notVerifiedYet(server)
+                            : ReadinessText.mayHaveDiscardedWrites(server) + ReadinessText.BRING_MASTER_BACK,
                     command));
         }
         return stillConnected(server);

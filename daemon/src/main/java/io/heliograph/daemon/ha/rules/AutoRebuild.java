@@ -44,9 +44,8 @@ final class AutoRebuild {
             return awaitsAcks ? state.with(server, Flag.SEEN_AWAITING_ACKS) : disqualified;
         }
         // it is enough that the process was seen awaiting ACKs earlier, because a fence turns semi-sync off
-        boolean isUntouched = isReplacedProcess
-                ? awaitsAcks || state.has(server, Flag.SEEN_AWAITING_ACKS)
-                : !status.mayHaveWrittenSinceStart();
+        boolean isUntouched = !status.mayHaveWrittenSinceStart()
+                || (isReplacedProcess && (awaitsAcks || state.has(server, Flag.SEEN_AWAITING_ACKS)));
         return isUntouched
                 ? state.withFencedGtids(server, status.allTransactions().toString())
                 : disqualified;

@@ -260,7 +260,7 @@ public record Diagnosis(
         if (condition == Condition.MASTER_READ_ONLY
                 && cluster.policy().isAutomatic()
                 && Durability.mayHaveLostCommits(cluster, view)) {
-            return shown(verdict, Advice.PROMOTE_AFTER_POSSIBLE_LOSS, Commands.failover(alias));
+            return shown(verdict, Advice.promoteAfterPossibleLoss(server), Commands.failover(alias));
         }
         String advice = Advice.text(condition, alias, server);
         if (condition == Condition.ERRANT_TRANSACTIONS) {

@@ -581,6 +581,7 @@ final class Failover {
     /** With semi-sync, only a verified member counts: the failover would not wait for another server that fails later. */
     private boolean hasCopyOfRelayLog(HostPort server) {
         return members.stream()
+                .filter(replicas::canPassOn)
                 .filter(other -> !cluster.policy().isLossless()
                         || (cluster.roles().has(other, RoleState.Flag.MEMBER)
                                 && Replicas.isVerified(cluster, other, round.view())))

@@ -101,6 +101,9 @@ public final class Preflight {
                     .flatMap(replica -> replica.blockers().stream())
                     .forEach(each -> warnings.add(PreflightText.overridden(to, each.message())));
         }
+        if (isLossUnknown()) {
+            warnings.add(PreflightText.LOSS_UNKNOWN);
+        }
         if (discardsRelayLog(to)) {
             warnings.add(PreflightText.discardsRelayLog(to));
         }
@@ -284,7 +287,7 @@ public final class Preflight {
     // ---- data loss
 
     /** Whether neither the master nor the semi-sync set can prove that a failover keeps every acknowledged write. */
-    public boolean isLossUnknown() {
+    private boolean isLossUnknown() {
         return request.isFailover()
                 && !Durability.isMasterIntact(cluster, view)
                 && !Replicas.haveEveryAcknowledgedWrite(cluster, view);
@@ -316,7 +319,7 @@ public final class Preflight {
                 blockers.add(new Blocker(
                         Kind.POSSIBLE_DATA_LOSS,
                         member,
-                        ReadinessText.semiSyncReplicaUnverified(member),
+                        ReadinessText.mayHaveDiscardedWrites(member),
                         Commands.forceFailover(cluster.alias(), to)));
             }
         }

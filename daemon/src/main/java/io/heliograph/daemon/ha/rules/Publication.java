@@ -150,12 +150,20 @@ final class Publication {
         return next;
     }
 
-    /** Whether the new master has every write that an application was told of, and the old one has not restarted unnoticed. */
+    /** Whether the new master has every write that an application was told of, and the old one has not written after a restart. */
     private boolean isLosslessFailover() {
         RoleState roles = cluster.roles();
         return reparent.isFailover()
                 && new LossReport(round).isProvenLossless()
-                && runIdOfOldMaster().equals(roles.of(old).runId());
+                && (runIdOfOldMaster().equals(roles.of(old).runId()) || hasOldMasterRestartedUnused());
+    }
+
+    /** Whether the old master is back read-only, and has written nothing since its start. */
+    private boolean hasOldMasterRestartedUnused() {
+        ProbeResult returned = round.at(old);
+        return returned.isReachable()
+                && !returned.writable()
+                && !returned.server().mayHaveWrittenSinceStart();
     }
 
     /** A server that is catching up can have received commits that no member has. The next attempt of its rebuild may erase them. */
@@ -240,6 +248,7 @@ final class Publication {
                 && state.has(server, Flag.REJOIN)
                 && state.has(server, Flag.START_RECEIVER)
                 && Replicas.contains(round.at(master), replica)
+                && replica.server().ownMissingFrom(round.at(master).server()).isEmpty()
                 && !round.roles().needsPurged(server, master)
                 && (state.has(server, Flag.MEMBER)
                         || SemiSyncSet.isAdmissible(

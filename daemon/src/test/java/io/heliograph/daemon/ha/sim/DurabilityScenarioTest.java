@@ -71,6 +71,40 @@ class DurabilityScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_replaced_master_has_truncated_its_own_transaction_then_it_is_rebuilt_automatically() {
+        startAfterFailover(Setup.semiSync(MARIADB, 4).autoRebuild());
+        sim.expect("every commit is acknowledged", 1_000, () -> db2.waitingCommits() == 0);
+        db2.setTruncatesAtRecovery(true);
+
+        db2.restart(true);
+
+        sim.expect(
+                "it is a complete replica",
+                60_000,
+                () -> sim.master() != db2
+                        && db2.replicatesFrom(sim.master())
+                        && sim.master().missingOn(db2).isEmpty());
+        assertThat(sim.cluster().roles().of(db2.address()).rebuild()).isNotNull();
+    }
+
+    @Test
+    void when_no_replica_is_left_for_a_master_that_may_have_lost_commits_then_the_status_says_how_to_accept_that() {
+        startAfterFailover(Setup.asynchronous(MYSQL, 4));
+        stopFlushing(db2);
+        survivors.forEach(SimServer::powerOff);
+        expectNoWrites();
+
+        db2.restart(true);
+
+        expectNoWrites();
+        heliograph("acknowledge orders --server db2:3306");
+        expectNoWrites();
+        assertThat(sim.status().command()).doesNotContain("read_only");
+        assertThat(sim.operator.follow(sim.status())).isTrue();
+        expectMaster(db2);
+    }
+
+    @Test
     void when_the_master_is_restarted_to_remove_the_truncating_option_then_it_resumes() {
         startAfterFailover(Setup.semiSync(MARIADB, 4));
         db2.setTruncatesAtRecovery(true);

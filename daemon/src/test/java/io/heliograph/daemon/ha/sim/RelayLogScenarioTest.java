@@ -91,6 +91,10 @@ class RelayLogScenarioTest extends Scenario {
         assertThat(sim.operator.dryRun("heliograph failover orders"))
                 .extracting(Blocker::kind)
                 .contains(Blocker.Kind.POSSIBLE_DATA_LOSS);
+        assertThat(sim.operator
+                        .preflight(List.of("heliograph", "failover", "orders", "--force"))
+                        .warnings())
+                .anyMatch(each -> each.contains("data loss is unknown"));
         heliograph("failover orders --force");
 
         sim.expect("a replica takes over", 20_000, () -> sim.master() != db2 && liveness.isServed());

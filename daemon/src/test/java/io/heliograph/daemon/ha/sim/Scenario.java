@@ -47,7 +47,6 @@ abstract class Scenario {
         db1.kill();
         expectMaster(db2);
         expectCompletion();
-        expectProtection(20_000);
         heliograph("acknowledge orders");
         sim.run(4_000);
     }

@@ -50,7 +50,8 @@ final class SimOperator {
 
     /** The status does not offer these as its command, because the operator is to check the server's data first, or to accept a loss. */
     private static final Pattern IN_MESSAGE = Pattern.compile(
-            "heliograph acknowledge orders --server \\S+|(?<=instead, run )heliograph failover orders .*--force");
+            "heliograph acknowledge orders --server \\S+|(?<=instead, run )heliograph failover orders .*--force"
+                    + "|(?<=accept an unknown loss with )mysql [^']*'[^']*'");
 
     /** After a repair, the operator lets the status catch up, because the replicas of that server are affected, too. */
     private static final long REPAIR_MILLIS = 3_000;
@@ -331,7 +332,7 @@ final class SimOperator {
     }
 
     /** The API's checks, on the leader. Those that need further queries, such as for privileges, always pass. */
-    private Preflight preflight(List<String> words) {
+    Preflight preflight(List<String> words) {
         SimNode node = sim.leader();
         RegisteredCluster cluster = sim.cluster();
         HostPort candidate = option(words, "--candidate");

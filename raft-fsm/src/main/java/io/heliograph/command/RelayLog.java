@@ -6,7 +6,8 @@ package io.heliograph.command;
  *
  * @param file 0 while the relay log has no transaction of the source. Otherwise 1 on MySQL, and on MariaDB the number of
  *     the file that the applier reads. A new relay log numbers its files from 1 again
- * @param start where in the source's binary log that file begins; compared only for equality
+ * @param start on MariaDB, the byte position in the source's binary log at which that file begins. On MySQL, the number
+ *     of the source's first retrieved GTID. It is compared only for equality
  * @param threadStarts how many {@code START SLAVE} statements the process has run; {@link #NOT_COUNTED} on MySQL
  */
 public record RelayLog(long file, long start, long threadStarts) {
@@ -20,9 +21,14 @@ public record RelayLog(long file, long start, long threadStarts) {
         if (file != earlier.file) {
             return file > earlier.file;
         }
-        // MariaDB's start drifts if the receiver omits or decompresses events. Without a START SLAVE, that is the
-        // cause.
+        // MariaDB's start drifts if the receiver omits or decompresses events.
+        // If no START SLAVE has run, a different start is drift, not a discard.
         return start == earlier.start || (threadStarts != NOT_COUNTED && threadStarts == earlier.threadStarts);
+    }
+
+    /** The reading after one more {@code START SLAVE} that keeps the relay log. */
+    public RelayLog afterThreadStart() {
+        return threadStarts == NOT_COUNTED ? this : new RelayLog(file, start, threadStarts + 1);
     }
 
     /**

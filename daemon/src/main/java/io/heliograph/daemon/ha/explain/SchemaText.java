@@ -33,7 +33,7 @@ public final class SchemaText {
     /** @param finding of {@link io.heliograph.daemon.db.Prerequisite#NO_MEMORY_TABLES}, on this server */
     public static String convertBeforeRebuild(HostPort server, String finding) {
         return server + " " + finding
-                + ". Every restart of a replica empties them with an errant transaction, also after a rebuild. First convert them to InnoDB on the master";
+                + ". Every restart of a replica empties them, and logs that as an errant transaction. A rebuild does not help. First convert them to InnoDB on the master";
     }
 
     public static String emptiedByClone(Tables tables) {

@@ -27,25 +27,36 @@ public final class Durability {
     public static boolean mayHaveLostCommits(RegisteredCluster cluster, ClusterView view) {
         HostPort master = cluster.master().address();
         ServerStatus status = view.get(master).server();
-        // only automatic failover keeps this record, and a restore of the group clears it
-        String recorded =
-                cluster.policy().isAutomatic() ? cluster.roles().of(master).runId() : "";
-        String lastRunId = recorded.isEmpty()
-                ? Replicas.known(cluster, master).map(KnownServer::runId).orElse("")
-                : recorded;
-        if (!view.isReachable(master) || status.runId().equals(lastRunId)) {
+        if (!hasRestarted(cluster, view)) {
             return false;
         }
         return cluster.roles().has(master, Flag.NOT_DURABLE)
-                || (recorded.isEmpty() && status.findings().containsKey(Prerequisite.DURABLE_COMMITS))
+                || (!hasRecordedSettings(cluster)
+                        && new Prerequisites(cluster, view).rulesOut(Prerequisite.Use.RESUMPTION, master))
                 || status.truncatesAfterCrash()
                 || (!status.isWritable()
                         && view.reachable().stream().anyMatch(server -> hasWhatMasterLacks(server, cluster, view)));
     }
 
-    /** Whether the master is reachable, and has every write that it acknowledged. */
+    /** Whether the master is reachable, and proven to have every write that it acknowledged. */
     static boolean isMasterIntact(RegisteredCluster cluster, ClusterView view) {
-        return view.isReachable(cluster.master().address()) && !mayHaveLostCommits(cluster, view);
+        return view.isReachable(cluster.master().address())
+                && (!hasRestarted(cluster, view)
+                        || (hasRecordedSettings(cluster) && !mayHaveLostCommits(cluster, view)));
+    }
+
+    /** Only automatic failover records the master's process with its flush settings. A restore clears that record. */
+    private static boolean hasRecordedSettings(RegisteredCluster cluster) {
+        return cluster.policy().isAutomatic()
+                && !cluster.roles().of(cluster.master().address()).runId().isEmpty();
+    }
+
+    private static boolean hasRestarted(RegisteredCluster cluster, ClusterView view) {
+        HostPort master = cluster.master().address();
+        String lastRunId = hasRecordedSettings(cluster)
+                ? cluster.roles().of(master).runId()
+                : Replicas.known(cluster, master).map(KnownServer::runId).orElse("");
+        return view.isReachable(master) && !view.get(master).server().runId().equals(lastRunId);
     }
 
     /** Disks can lose flushed writes, too. Transactions that were errant before the restart do not count. */

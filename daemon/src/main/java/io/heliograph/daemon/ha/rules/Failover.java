@@ -251,7 +251,7 @@ final class Failover {
         boolean isNeeded = replicas.canUseRelayLogOf(server)
                 && (!mayLoseData() || round.attempt().errorOf(server).isEmpty())
                 && !(mayLoseData() && round.hasTakenLongerThan(RESCUE_TIMEOUT));
-        return isNeeded ? Round.run(server, new Operation.StartApplier()) : List.of();
+        return isNeeded ? startApplier(server) : List.of();
     }
 
     private List<Action> keepReturnedMaster() {
@@ -358,7 +358,7 @@ final class Failover {
                 () -> drain(donor),
                 () -> checkDonorCanSend(receiver, donor),
                 () -> recordDonor(receiver, donor),
-                () -> releaseRelayLog(receiver),
+                () -> recordRelayLog(receiver, RelayLog.EMPTY),
                 () -> Round.run(
                         receiver,
                         new Operation.Repoint(
@@ -569,13 +569,17 @@ final class Failover {
 
     /** Only a forced failover discards the only copy of a write. */
     private List<Action> startApplier(HostPort server) {
-        List<Action> start = Round.run(server, new Operation.StartApplier());
-        if (isForced() || !round.at(server).server().losesRelayLogOnStart()) {
-            return start;
+        ServerStatus replica = round.at(server).server();
+        if (replica.losesRelayLogOnStart() && !hasCopyOfRelayLog(server)) {
+            return isForced()
+                    ? Round.run(server, new Operation.StartApplier())
+                    : await(server, ServerClauses.WOULD_DISCARD_ONLY_COPY);
         }
-        return hasCopyOfRelayLog(server)
-                ? Round.firstOf(() -> releaseRelayLog(server), () -> start)
-                : await(server, ServerClauses.WOULD_DISCARD_ONLY_COPY);
+        RelayLog afterwards = replica.losesRelayLogOnStart()
+                ? RelayLog.EMPTY
+                : Replicas.relayLogFromMaster(cluster, round.at(server)).afterThreadStart();
+        return Round.firstOf(
+                () -> recordRelayLog(server, afterwards), () -> Round.run(server, new Operation.StartApplier()));
     }
 
     /** With semi-sync, only a verified member counts: the failover would not wait for another server that fails later. */
@@ -590,10 +594,12 @@ final class Failover {
                         other -> !other.server().losesRelayLogOnStart() && Replicas.contains(other, round.at(server)));
     }
 
-    /** Records that no write depends on a relay log which is about to be discarded, so that its server stays verified. */
-    private List<Action> releaseRelayLog(HostPort server) {
-        RoleState next = cluster.roles().withRelayLog(server, RelayLog.EMPTY);
-        return next.equals(cluster.roles()) || !Replicas.isVerified(cluster, server, round.view())
+    /** Records what the next operation leaves of a member's relay log, so that the member stays verified. */
+    private List<Action> recordRelayLog(HostPort server, RelayLog afterwards) {
+        RoleState next = cluster.roles().withRelayLog(server, afterwards);
+        return !next.has(server, RoleState.Flag.MEMBER)
+                        || next.equals(cluster.roles())
+                        || !Replicas.isVerified(cluster, server, round.view())
                 ? List.of()
                 : List.of(new Action.CommitRoles(next));
     }

@@ -93,7 +93,8 @@ public record Prerequisites(RegisteredCluster cluster, ClusterView view) {
 
     /** Why a candidate can lack writes of the master although it has their GTIDs. */
     Stream<Violation> hidingLossOn(HostPort candidate) {
-        return Stream.concat(upstreamOf(candidate), rulingOut(Use.ACKS, candidate));
+        return Stream.of(rulingOut(Use.NO_LOSS, master()), upstreamOf(candidate), rulingOut(Use.ACKS, candidate))
+                .flatMap(violations -> violations);
     }
 
     /** The violations of the master, and of intermediate masters, that keep writes from reaching a replica. */

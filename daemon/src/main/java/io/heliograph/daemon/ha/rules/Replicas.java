@@ -308,7 +308,8 @@ public final class Replicas {
     /** Whether a semi-sync replica still has every write that it acknowledged; see {@link RoleState.Flag#UNVERIFIED}. */
     static boolean isVerified(RegisteredCluster cluster, HostPort server, ClusterView view) {
         RoleState.Server recorded = cluster.roles().of(server);
-        // While the master works, a periodic probe can be older than the record. The leader sets the flag then.
+        // While the master works, a periodic probe can be older than the record.
+        // So rely on UNVERIFIED, which the leader sets from locked reads.
         boolean mayBeOutdated = view.basis() == ClusterView.Basis.OWN_PROBES
                 && view.get(cluster.master().address()).writable();
         return view.isReachable(server)

@@ -167,7 +167,7 @@ public final class Roles {
         }
         if (!hasWritableMaster()) {
             next = withReceiversToRestartAfterFailover(Durability.withPossibleLoss(cluster, next, view));
-            return cluster.isChangingMaster() ? next : withRelayLogs(next);
+            return withRelayLogs(next);
         }
         next = withFinishedPromotion(
                 cluster.policy().isAutomatic()
@@ -205,9 +205,13 @@ public final class Roles {
             boolean isMember = current.has(server, Flag.MEMBER);
             boolean isDiscarded = isMember && state.has(server, Flag.MEMBER) && !actual.continues(recorded);
             next = isDiscarded ? next.with(server, Flag.UNVERIFIED) : next;
+            if (cluster.isChangingMaster()) {
+                continue; // a failover records its own changes, and must not wait for further commits
+            }
+            boolean hasThreadStarted = actual.threadStarts() != recorded.threadStarts();
             if (!isMember || willDrainAndRestart(current, server) || isDrainedForRestart(current, server)) {
                 next = next.withRelayLog(server, RelayLog.EMPTY);
-            } else if (isDiscarded || commitsAnyway || actual.hasOutgrown(recorded)) {
+            } else if (isDiscarded || commitsAnyway || hasThreadStarted || actual.hasOutgrown(recorded)) {
                 next = next.withRelayLog(server, actual);
             }
         }

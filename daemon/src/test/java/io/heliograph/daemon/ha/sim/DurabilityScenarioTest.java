@@ -105,6 +105,18 @@ class DurabilityScenarioTest extends Scenario {
     }
 
     @Test
+    void when_nothing_has_recorded_the_settings_of_a_restarted_master_then_a_manual_failover_reports_an_unknown_loss() {
+        start(Setup.asynchronous(MYSQL, 3).manual());
+        db1.restart(true);
+        sim.run(2_000);
+
+        heliograph("failover orders");
+
+        sim.expect("a replica takes over", 20_000, () -> sim.master() != db1 && liveness.isServed());
+        assertThat(steps(Step.Type.DATA_LOSS)).contains("unknown");
+    }
+
+    @Test
     void when_the_master_is_restarted_to_remove_the_truncating_option_then_it_resumes() {
         startAfterFailover(Setup.semiSync(MARIADB, 4));
         db2.setTruncatesAtRecovery(true);

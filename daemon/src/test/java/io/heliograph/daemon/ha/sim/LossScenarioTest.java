@@ -179,6 +179,18 @@ class LossScenarioTest extends Scenario {
         assertThat(ready().candidates()).containsExactly(db2.address());
     }
 
+    @Test
+    void when_the_master_has_logged_statements_then_its_failover_does_not_claim_that_nothing_is_lost() {
+        start(Setup.semiSync(MYSQL, 3));
+        db1.reportedSettings.put("binlog_format", "STATEMENT");
+        sim.run(3_000);
+
+        db1.kill();
+
+        expectFailover();
+        assertThat(steps(Step.Type.DATA_LOSS)).contains("unknown", "binlog_format = STATEMENT");
+    }
+
     /** Leaves {@code last} with one transaction that {@code master} has lost in a restart. */
     private void restartBehindLastReplica(SimServer master) {
         sim.applications.isIdle = true;

@@ -117,6 +117,10 @@ class RelayLogScenarioTest extends Scenario {
         unblockAppliers();
 
         expectNoFailover();
+        for (int i = 0; i < 5; i++) {
+            onReplicas(SimServer::rotateRelayLog);
+        }
+        expectNoFailover();
         expectMasterToResume();
     }
 
@@ -133,6 +137,19 @@ class RelayLogScenarioTest extends Scenario {
         onReplicas(Faults::restartThreadsInTurn);
         sim.leader().kill();
         unblockAppliers();
+
+        expectLosslessFailover();
+    }
+
+    @Test
+    void when_the_binary_log_is_compressed_and_the_failover_starts_an_applier_then_the_member_stays_verified() {
+        startAfterFailover(MARIADB);
+        onReplicas(each -> each.decompressesEvents = true);
+        sim.expectAlways("it is verified", 10_000, () -> !has(last, Flag.UNVERIFIED));
+
+        last.stopApplier();
+        sim.run(500);
+        db2.kill();
 
         expectLosslessFailover();
     }

@@ -159,6 +159,10 @@ public final class SimServer {
     private final List<RelayFile> relayFiles = new ArrayList<>(List.of(new RelayFile(0, 0)));
     private int queued;
     private int applierFile;
+
+    /** With {@code log_bin_compress} on a MariaDB source, its events are longer in the relay log. */
+    boolean decompressesEvents;
+
     private final Map<String, EventState> events = new TreeMap<>();
     private @Nullable Transaction lastApplied;
     private @Nullable Transaction lastReceived;
@@ -430,6 +434,11 @@ public final class SimServer {
 
     // ---- replication
 
+    /** {@code flush relay logs}. */
+    void rotateRelayLog() {
+        relayFiles.add(new RelayFile(queued, binlog.size() + relayLog.size()));
+    }
+
     void replicate() {
         replicateOnly(Integer.MAX_VALUE);
     }
@@ -531,7 +540,7 @@ public final class SimServer {
         receiverError = "";
         attempts = 0;
         sourceRun = from.run;
-        relayFiles.add(new RelayFile(queued, binlog.size() + relayLog.size()));
+        rotateRelayLog();
         sourcePosition = 0;
         acknowledgedPosition = 0;
     }
@@ -1474,7 +1483,7 @@ public final class SimServer {
             RelayFile file = relayFiles.get(applierFile);
             int position = queued - relayLog.size() - file.queuedBefore();
             all.put(ServerStatus.RELAY_LOG_FILE, "relay." + (applierFile + 1));
-            all.put(ServerStatus.RELAY_LOG_POSITION, Integer.toString(position));
+            all.put(ServerStatus.RELAY_LOG_POSITION, Integer.toString(decompressesEvents ? 2 * position : position));
             all.put(ServerStatus.APPLIED_SOURCE_POSITION, Long.toString(file.sourcePosition() + position));
             all.put("com_start_slave", Integer.toString(threadStarts));
         }

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /** Inserts numbered rows, one after the other, into the server that accepts them. */
@@ -25,9 +26,9 @@ final class WritingApplication implements AutoCloseable {
     private final List<String> servers;
     private final Set<Integer> acknowledged = new HashSet<>();
     private final List<Long> pauses = new ArrayList<>();
-    private final Thread thread = new Thread(this::write, "application");
+    private final List<Thread> clients = new ArrayList<>();
+    private final AtomicInteger lastNumber = new AtomicInteger();
     private volatile boolean isStopped;
-    private int number;
     private Duration outage = Duration.ZERO;
 
     /**
@@ -38,12 +39,20 @@ final class WritingApplication implements AutoCloseable {
     }
 
     static WritingApplication start(List<String> servers) throws SQLException {
+        return start(servers, 1);
+    }
+
+    /** @param clients the number of connections that write concurrently */
+    static WritingApplication start(List<String> servers, int clients) throws SQLException {
         WritingApplication application = new WritingApplication(servers);
         try (Connection connection = application.connect(0);
                 Statement statement = connection.createStatement()) {
             statement.execute("create table numbers (i int primary key)");
         }
-        application.thread.start();
+        for (int client = 0; client < clients; client++) {
+            application.clients.add(new Thread(application::write, "application-" + client));
+        }
+        application.clients.forEach(Thread::start);
         return application;
     }
 
@@ -67,7 +76,8 @@ final class WritingApplication implements AutoCloseable {
             try (Connection connection = connect(server, Duration.ofSeconds(1), Duration.ofSeconds(3));
                     Statement statement = connection.createStatement()) {
                 while (!isStopped) {
-                    statement.execute("insert into numbers values (" + ++number + ")");
+                    int number = lastNumber.incrementAndGet();
+                    statement.execute("insert into numbers values (" + number + ")");
                     Duration pause = Duration.ofNanos(System.nanoTime() - last);
                     last = System.nanoTime();
                     synchronized (this) {
@@ -131,7 +141,9 @@ final class WritingApplication implements AutoCloseable {
 
     void stop() throws InterruptedException {
         isStopped = true;
-        thread.join();
+        for (Thread client : clients) {
+            client.join();
+        }
     }
 
     @Override

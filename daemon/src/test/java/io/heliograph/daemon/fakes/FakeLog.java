@@ -177,8 +177,11 @@ public final class FakeLog implements ReplicatedLog {
         if (fixedOutcome != null) {
             return fixedOutcome;
         }
-        index = Math.max(index, machine.state().lastIndex()) + 1;
-        byte[] result = machine.apply(index, command);
+        byte[] result;
+        synchronized (machine) {
+            index = Math.max(index, machine.state().lastIndex()) + 1;
+            result = machine.apply(index, command);
+        }
         group.values().stream()
                 .filter(log -> log != this && !log.isClosed)
                 .forEach(log -> log.machine.apply(index, command));

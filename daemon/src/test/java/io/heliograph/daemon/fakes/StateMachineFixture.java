@@ -64,8 +64,11 @@ public final class StateMachineFixture implements StateListener {
     }
 
     public void apply(Command command) {
-        index = Math.max(index, machine.state().lastIndex()) + 1;
-        machine.apply(index, CommandCodec.encode(command));
+        // a controller can commit through FakeLog at the same time
+        synchronized (machine) {
+            index = Math.max(index, machine.state().lastIndex()) + 1;
+            machine.apply(index, CommandCodec.encode(command));
+        }
     }
 
     /** Applies a command at the index that another node gave it. */

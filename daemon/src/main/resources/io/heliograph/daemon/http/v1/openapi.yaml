@@ -900,6 +900,7 @@ components:
         to: { type: [string, "null"] }
         blockers: { type: array, items: { $ref: "#/components/schemas/Blocker" } }
         lostTransactions: { type: integer }
+        warnings: { type: array, items: { type: string } }
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }
         timeline: { $ref: "#/components/schemas/Timeline" }

@@ -1,7 +1,6 @@
 package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.heliograph.testing.Seeds;
 import java.util.Map;
@@ -9,8 +8,6 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Random histories of the real controllers, which must hold the properties of {@link Safety} and {@link Liveness}.
@@ -68,33 +65,6 @@ class ControllerSimulationTest {
                 .as("episodes that reach the check of L1")
                 .isGreaterThanOrEqualTo(count * profile.episodes() / 4);
         assertThat(reached.get(profile.target)).as(profile.target).isGreaterThanOrEqualTo(count / 10);
-    }
-
-    /**
-     * Each history failed when the rule against its defect was removed. A change to the controller or to the faults can alter a history,
-     * so a seed stays here only until its defect has a scenario, as in {@link ReportedDefectsTest}.
-     */
-    @Tag("ci")
-    @ParameterizedTest(name = "{1}")
-    @CsvSource({
-        "2144, the old master returns while the promotion fails",
-        "7660, the blocker of a failover keeps changing",
-        "2891689047, the origin of the errant transactions in a delayed replica's relay log is rebuilt",
-        "3284, a replica below the old master is read after the new master",
-        "231490, a replica has the waiting commits of a master that a restored group does not know",
-        "271766, a forced failover waits for a blocked applier, and the other replica is errant",
-        "281372, a replica that awaits its repointing has a rebuilt old master as its source",
-        "231819, a replica below the old master has commits that wait on the new one",
-        "330037, a forced failover promotes a twin of the master, so that the loss cannot be measured",
-        "330169, the log records the position of a replica below an errant one",
-        "330207, a delayed replica is to be rebuilt before it has applied its errant transactions",
-        "336909865, the operator accepts a master that has lost what a delayed replica has in its relay log",
-        "530185, a former master is promoted again, and a delayed replica has what it had lost",
-        "441634, a restarted master has lost what only a delayed replica has, and the operator aborts",
-        "231829, the only replica passes for a second address of the master"
-    })
-    void when_a_history_has_revealed_a_defect_then_it_holds_all_properties(long seed, String defect) {
-        assertThatCode(new RandomHistory(Profile.MIXED, seed)::run).as(defect).doesNotThrowAnyException();
     }
 
     @Test

@@ -45,9 +45,7 @@ final class RandomHistory {
             setup.stallTimeout(8_000);
         }
         setup.isStrict = setup.requiredAcks > 0 && oneIn(3);
-        if (setup.requiredAcks == 0) {
-            oneIn(2); // the seeds in ControllerSimulationTest depend on the number of draws
-        }
+
         setup.limit = oneIn(5) ? new FailoverLimit(1, 600_000) : FailoverLimit.DEFAULT;
         setup.hasDefaults = setup.isAutomatic && setup.ackTimeoutMillis == 0 && oneIn(2);
         rebuilds = new SplittableRandom(seed + REBUILDS_OFFSET);

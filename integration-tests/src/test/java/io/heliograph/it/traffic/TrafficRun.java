@@ -164,7 +164,6 @@ public final class TrafficRun {
                 pin(direct, operator.master());
                 if (direct != null && !isSemiSync && scenario == Scenario.DATA_CENTRE_CUT) {
                     // without semi-sync or a fence hook, nothing stops a client that bypasses the proxies
-                    // (docs/risks.md)
                     direct.pinTo(centres.get(operator.master().number() % centres.size()));
                 }
                 if (!isSemiSync || isReparenting) {

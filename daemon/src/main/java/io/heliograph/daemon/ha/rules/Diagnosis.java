@@ -9,6 +9,7 @@ import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.SchemaText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -266,7 +267,7 @@ public record Diagnosis(
         if (condition == Condition.ERRANT_TRANSACTIONS) {
             advice = new Prerequisites(cluster, view)
                             .memoryTablesAfterRebuildOf(server)
-                            .map(first -> first + ", and only then ")
+                            .map(SchemaText::andOnlyThen)
                             .orElse("")
                     + advice;
         }

@@ -59,7 +59,8 @@ public sealed interface Operation<T> {
     }
 
     /**
-     * Changes the replication source. Fails, with replication stopped, if the server has transactions that the source lacks.
+     * Changes the replication source. Fails, with replication stopped, if the server has transactions that the source
+     * lacks, or lacks some of its own.
      *
      * @param errant transactions that this comparison ignores
      */

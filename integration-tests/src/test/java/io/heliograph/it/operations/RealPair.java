@@ -250,8 +250,13 @@ final class RealPair implements ServerPair {
                     release == null ? "reset master" : release.resetBinaryLogs(),
                     either("set global gtid_slave_pos = ''", "do 0"));
         }
+        replicateByHand(2, 1);
+    }
+
+    @Override
+    public void replicateByHand(int server, int source) {
         run(
-                2,
+                server,
                 "set global " + either("read_only", "super_read_only") + " = 1",
                 either(
                                 "change master to master_use_gtid = slave_pos",
@@ -259,10 +264,10 @@ final class RealPair implements ServerPair {
                         + ", %1$s_host = '127.0.0.1', %1$s_port = %2$d, %1$s_user = '%3$s', %1$s_password = '%4$s'"
                                 .formatted(
                                         either("master", "source"),
-                                        address(1).port(),
-                                        server(1).user(),
-                                        server(1).password()),
-                "start " + replica);
+                                        address(source).port(),
+                                        server(source).user(),
+                                        server(source).password()),
+                "start replica");
     }
 
     @Override

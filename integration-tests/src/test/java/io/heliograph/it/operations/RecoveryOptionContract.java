@@ -55,7 +55,9 @@ abstract class RecoveryOptionContract extends ServerContract {
 
             succeed(2, PROMOTE);
             commit(2);
-            succeed(1, repoint(2, GtidSet.NONE, true, true));
+            servers.read(2);
+            assertThat(run(1, repoint(2, GtidSet.NONE, true, true)).message()).contains("of its own transactions");
+            servers.replicateByHand(1, 2);
 
             awaitReplicated(2, 1);
             assertThat(servers.rows(1)).as("only the new row").isEqualTo(rows + 1);

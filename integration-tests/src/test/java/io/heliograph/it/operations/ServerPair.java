@@ -58,6 +58,9 @@ interface ServerPair extends AutoCloseable {
     /** Stops both replication threads, changes an option of the source, and starts them. */
     void changeSourceOption(int server);
 
+    /** Makes a server without a source a replica, without any check. */
+    void replicateByHand(int server, int source);
+
     /** The number of rows that its table has. Only differences are meaningful. */
     int rows(int server);
 

@@ -157,6 +157,12 @@ final class SimulatedPair implements ServerPair {
     }
 
     @Override
+    public void replicateByHand(int server, int source) {
+        server(server).changeSource(server(source));
+        server(server).startReplication();
+    }
+
+    @Override
     public int rows(int server) {
         return server(server).transactions().size();
     }

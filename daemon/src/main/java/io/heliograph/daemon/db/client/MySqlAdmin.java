@@ -258,6 +258,13 @@ public final class MySqlAdmin implements AutoCloseable {
             throw new ServerError("", "it has transactions that " + master + " lacks");
         }
 
+        GtidSet own = admin.last().ownMissingFrom(source);
+        if (!own.isEmpty()) {
+            throw new ServerError(
+                    "",
+                    "it has lost " + own.size()
+                            + " of its own transactions, which it would skip as a replica; rebuild it");
+        }
         List<String> assignments = new ArrayList<>();
         if (admin.last().isSemiSyncMaster()) {
             fencing.killCommittingClients(admin.session());

@@ -180,6 +180,8 @@ public final class SimExecution<T> {
         add("compare GTID sets", () -> {
             if (!source.status().hasLogged(server.status().retrieved().subtract(repoint.errant()))) {
                 fail(Outcome.State.ERROR, "it has transactions that " + repoint.source() + " lacks");
+            } else if (!server.status().ownMissingFrom(source.status()).isEmpty()) {
+                fail(Outcome.State.ERROR, "it has lost some of its own transactions");
             }
         });
         if (server.waitsForAcks()) {

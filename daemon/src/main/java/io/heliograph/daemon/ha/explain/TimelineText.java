@@ -44,6 +44,10 @@ public final class TimelineText {
         return master + " has lost at least " + count + " in its restart: " + lost;
     }
 
+    public static String restartedWithoutFlushing(HostPort master) {
+        return master + " no longer flushes its commits. If that changed before its restart, " + LOSS_UNKNOWN;
+    }
+
     public static String returnedAndStays(HostPort master, boolean hasNoLoss, String loss) {
         return master + " has returned with all transactions of the replicas, and stays the master"
                 + (hasNoLoss ? "" : "; " + loss);

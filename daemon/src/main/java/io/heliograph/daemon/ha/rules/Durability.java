@@ -51,7 +51,8 @@ public final class Durability {
                 && !cluster.roles().of(cluster.master().address()).runId().isEmpty();
     }
 
-    private static boolean hasRestarted(RegisteredCluster cluster, ClusterView view) {
+    /** Whether the master is reachable, and has another process than the one that last accepted writes. */
+    static boolean hasRestarted(RegisteredCluster cluster, ClusterView view) {
         HostPort master = cluster.master().address();
         String lastRunId = hasRecordedSettings(cluster)
                 ? cluster.roles().of(master).runId()

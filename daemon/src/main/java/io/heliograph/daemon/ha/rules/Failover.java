@@ -259,7 +259,13 @@ final class Failover {
             return List.of();
         }
         GtidSet lost = round.loss().transactions(round.at(master).server());
-        String loss = lost.isEmpty() ? "" : TimelineText.lostInRestart(master, lost.sizeText(), lost);
+        String loss = "";
+        if (!lost.isEmpty()) {
+            loss = TimelineText.lostInRestart(master, lost.sizeText(), lost);
+        } else if (Durability.hasRestarted(cluster, round.view())
+                && !round.at(master).server().flushesCommits()) {
+            loss = TimelineText.restartedWithoutFlushing(master);
+        }
         if (!isAutomatic()) {
             return round.rollBack(TimelineText.returnedAndStays(master, loss.isEmpty(), loss));
         }

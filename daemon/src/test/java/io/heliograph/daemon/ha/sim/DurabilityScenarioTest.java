@@ -117,6 +117,22 @@ class DurabilityScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_master_stops_flushing_and_crashes_unseen_then_it_resumes_and_the_loss_is_reported_as_unknown() {
+        startAfterFailover(Setup.semiSync(MYSQL, 4));
+        sim.nodes.forEach(SimNode::kill);
+        survivors.forEach(each -> each.flushesCommits = false);
+        sim.run(3_000);
+
+        survivors.forEach(SimServer::powerOff);
+        survivors.forEach(each -> each.restart(true));
+        sim.nodes.forEach(SimNode::start);
+
+        expectMaster(db2);
+        assertThat(sim.safety.lostWrites()).isPositive();
+        assertThat(steps(Step.Type.DATA_LOSS)).contains("unknown");
+    }
+
+    @Test
     void when_the_master_is_restarted_to_remove_the_truncating_option_then_it_resumes() {
         startAfterFailover(Setup.semiSync(MARIADB, 4));
         db2.setTruncatesAtRecovery(true);

@@ -58,6 +58,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A promotion that was sent before the log named another master may still arrive, if no other node has taken the server's lock.
  *       The server then counts as a replaced master.
  *   <li>The log has no server ids, so a replica that has been given the id of a server that is down may be promoted.
+ *   <li>A master that stops flushing its commits may resume if it crashes before the leader could notice that. The timeline must
+ *       report a loss. See {@code docs/risks.md}.
  *   <li>Pauses and maintenance end by the wall clock of the node that decides.
  *   <li>Binary logs that were purged less than {@link #PURGE_NOTICE_MILLIS} before a repointing may go unnoticed.
  *   <li>A {@code STOP REPLICA} that overlaps with the leader's restart of the receiver may be undone. So may a {@code START REPLICA} that
@@ -68,6 +70,7 @@ final class Safety {
 
     static final long FENCE_MILLIS = 8_000;
     static final long NOTICE_MILLIS = 3_000;
+    private static final long FLUSH_NOTICE_MILLIS = 2_000;
     private static final long PURGE_NOTICE_MILLIS = 11_000;
 
     /**
@@ -119,6 +122,12 @@ final class Safety {
 
     /** Judges S5 for a cluster that other tools manage; null for any other. */
     private @Nullable Promotions promotions;
+
+    /** When each server last flushed its commits, or was not a writable master. */
+    private final long[] flushedAt = new long[SimServers.MAX_SERVERS];
+
+    /** Whether a leader could have noticed that each server, as the master, has stopped flushing its commits. */
+    private final boolean[] isKnownNotToFlush = new boolean[SimServers.MAX_SERVERS];
 
     private boolean hasReusedGtids;
     private long term;
@@ -350,12 +359,15 @@ final class Safety {
         String problem = "S2: " + next + " is promoted without " + lost.size() + " acknowledged writes, from "
                 + lost.get(0).transaction();
         sim.check(reparent.isFailover(), problem);
-        if (!isOperators && sim.setup.requiredAcks > 0) {
+        boolean isUnnoticed = next == current() && !next.flushesCommits && !isKnownNotToFlush[next.index()];
+        if (!isOperators && !isUnnoticed && sim.setup.requiredAcks > 0) {
             sim.check(lost.stream().noneMatch(Ack::isProtected), problem);
             return;
         }
         long millis = lost.stream().filter(Ack::isVisible).count() * Applications.WRITE_MILLIS;
-        sim.check(isOperators || millis <= sim.setup.maxDataLossMillis, problem + ", those of " + millis + " ms");
+        sim.check(
+                isOperators || isUnnoticed || millis <= sim.setup.maxDataLossMillis,
+                problem + ", those of " + millis + " ms");
         sim.check(
                 reparent.timeline().stream().anyMatch(step -> step.type() == Step.Type.DATA_LOSS),
                 problem + ", and the timeline reports no loss");
@@ -541,6 +553,7 @@ final class Safety {
                     || server.isDiskFull()) {
                 onInterference(server, 0);
             }
+            trackFlushing(server);
             if (server.isWritable() && replaced.containsKey(server) && server != sim.master()) {
                 sim.check(
                         sim.now() - observableSince[server.index()] < FENCE_MILLIS,
@@ -548,6 +561,16 @@ final class Safety {
             }
         }
         term = sim.log.term();
+    }
+
+    private void trackFlushing(SimServer server) {
+        int index = server.index();
+        if (server.flushesCommits || !server.isWritable()) {
+            flushedAt[index] = sim.now();
+        }
+        isKnownNotToFlush[index] = !server.flushesCommits
+                && (isKnownNotToFlush[index]
+                        || sim.now() - Math.max(flushedAt[index], observableSince[index]) > FLUSH_NOTICE_MILLIS);
     }
 
     /**

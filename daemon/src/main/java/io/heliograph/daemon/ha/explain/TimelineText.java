@@ -48,6 +48,12 @@ public final class TimelineText {
         return master + " no longer flushes its commits. If that changed before its restart, " + LOSS_UNKNOWN;
     }
 
+    /** @param blocker why no replica replaces it */
+    public static String notResumed(HostPort master, String blocker) {
+        return "the master " + master + " " + ServerClauses.MAY_HAVE_LOST_COMMITS + ", so it stays read-only; "
+                + blocker;
+    }
+
     public static String returnedAndStays(HostPort master, boolean hasNoLoss, String loss) {
         return master + " has returned with all transactions of the replicas, and stays the master"
                 + (hasNoLoss ? "" : "; " + loss);

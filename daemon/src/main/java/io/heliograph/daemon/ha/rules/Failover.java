@@ -84,6 +84,23 @@ final class Failover {
     }
 
     List<Action> next() {
+        return nextPhase().stream().map(this::withCauseOfReplacement).toList();
+    }
+
+    /** An operator who sees the master running must learn why it does not simply resume. */
+    private Action withCauseOfReplacement(Action action) {
+        if (mayMasterHaveLostCommits && action instanceof Action.Wait wait) {
+            Blocker blocker = wait.blocker();
+            return new Action.Wait(new Blocker(
+                    blocker.kind(),
+                    blocker.server(),
+                    TimelineText.notResumed(master, blocker.message()),
+                    blocker.command()));
+        }
+        return action;
+    }
+
+    private List<Action> nextPhase() {
         return Round.firstOf(
                 this::checkForRival,
                 this::awaitMasterOfRepromotion,

@@ -162,7 +162,8 @@ class DurabilityScenarioTest extends Scenario {
         expectNoWrites();
         assertThat(sim.status().command()).isEqualTo("heliograph resume orders");
         expectNoWrites();
-        assertThat(sim.reparent().reason()).contains("may have lost acknowledged commits");
+        assertThat(sim.status().message())
+                .contains("db2:3306 has restarted, and may have lost acknowledged commits", "relay log");
         expectForcedFailoverWithUnknownLoss();
     }
 

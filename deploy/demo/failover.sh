@@ -122,8 +122,10 @@ tell() {
   step "Three MariaDB servers: db1 is the master, db2 and db3 replicate from it"
   start_replication
   lines=1 run heliograph cluster add orders "${address[1]}@dc1" --server "${address[2]}@dc2" --server "${address[3]}@dc3"
-  say '$ heliograph doctor orders --sql | demo sql db1 --binary-mode'
-  heliograph doctor orders --sql | demo sql db1 --binary-mode
+  local doctor=(heliograph doctor orders --sql)
+  ! can_rebuild || doctor+=(--rebuild)
+  say "\$ ${doctor[*]} | demo sql db1 --binary-mode"
+  "${doctor[@]}" | demo sql db1 --binary-mode
   say '$ heliograph cluster configure orders --auto-failover'
   await "automatic failover" heliograph cluster configure orders --auto-failover
   ! can_rebuild || lines=1 run heliograph cluster configure orders --auto-rebuild

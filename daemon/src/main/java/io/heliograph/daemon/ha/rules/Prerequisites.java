@@ -140,7 +140,7 @@ public record Prerequisites(RegisteredCluster cluster, ClusterView view) {
     }
 
     private Optional<Violation> otherAddressOf(HostPort server) {
-        // during a reparent, a hook can move the master's virtual address to the candidate
+        // during a reparent, a hook can reassign the master's virtual address to the candidate
         if (view.aliases().isEmpty() || cluster.isChangingMaster() || !isMySql()) {
             return Optional.empty();
         }

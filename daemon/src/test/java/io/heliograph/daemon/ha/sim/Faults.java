@@ -308,7 +308,7 @@ final class Faults {
         return () -> victims.forEach(each -> sim.after(random.nextLong(3_000), () -> start(each)));
     }
 
-    /** The operator gives up durability, and the master or all servers crash. The settings last until {@link #endAll}. */
+    /** The operator turns durability off, and the master or all servers crash. The settings last until {@link #endAll}. */
     private Runnable crashWithoutDurability() {
         boolean truncates = sim.master().isMariaDb() && random.nextBoolean();
         List<SimServer> victims = random.nextBoolean() ? sim.servers.all() : List.of(sim.master());

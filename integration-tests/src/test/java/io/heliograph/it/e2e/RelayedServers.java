@@ -212,8 +212,8 @@ final class RelayedServers implements AutoCloseable {
     void restore(int number) throws SQLException, IOException {
         kill(number);
         server(number).process().close();
-        // MySQL would skip the transactions that have its own server_id
-        servers.set(number - 1, describe(launch(product == Product.MARIADB ? number : number + servers.size())));
+        // it would skip the transactions that have its own server_id
+        servers.set(number - 1, describe(launch(number + servers.size())));
         prepare(number);
         relays.set(number - 1, relayTo(number, network(number).port()));
     }

@@ -159,6 +159,8 @@ public record ServerStatus(
             @JsonIgnore GtidSet retrieved,
             String error) {
 
+        private static final Pattern NETWORK_ERROR =
+                Pattern.compile("Can't connect|Lost connection|Unknown server host|Too many connections");
         private static final Pattern MYSQL_LAST_ATTEMPT = Pattern.compile("attempt (\\d+)/\\1\\b");
         private static final Pattern MARIADB_RETRIES =
                 Pattern.compile("retry-time: (\\d{1,9}) +maximum-retries: (\\d{1,9})");
@@ -170,6 +172,16 @@ public record ServerStatus(
 
         public static Source of(String id, String host, int port, boolean isReceiving) {
             return new Source(id, host, port, isReceiving, true, true, -1, GtidSet.NONE, "");
+        }
+
+        /**
+         * Whether an error has ended the receiver. A receiver that the operator stops while it reconnects keeps its
+         * last network error. So such an error counts only if the retries can have run out within an hour.
+         */
+        public boolean hasEndedWithError() {
+            return !isStarted
+                    && !error.isEmpty()
+                    && (!NETWORK_ERROR.matcher(error).find() || hasUsedUpRetries(Duration.ofHours(1)));
         }
 
         /** Whether the receiver keeps trying to connect, and the source was full at its last attempt. */

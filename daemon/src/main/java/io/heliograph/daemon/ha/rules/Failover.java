@@ -594,15 +594,20 @@ final class Failover {
     private List<Action> startApplier(HostPort server) {
         ServerStatus replica = round.at(server).server();
         if (replica.losesRelayLogOnStart() && !hasCopyOfRelayLog(server)) {
-            return isForced()
-                    ? Round.run(server, new Operation.StartApplier())
-                    : await(server, ServerClauses.WOULD_DISCARD_ONLY_COPY);
+            return isForced() ? recordAndStartApplier(server) : await(server, ServerClauses.WOULD_DISCARD_ONLY_COPY);
         }
         RelayLog afterwards = replica.losesRelayLogOnStart()
                 ? RelayLog.EMPTY
                 : Replicas.relayLogFromMaster(cluster, round.at(server)).afterThreadStart();
-        return Round.firstOf(
-                () -> recordRelayLog(server, afterwards), () -> Round.run(server, new Operation.StartApplier()));
+        return Round.firstOf(() -> recordRelayLog(server, afterwards), () -> recordAndStartApplier(server));
+    }
+
+    /** Without the record, the running applier would suggest that a failover, not the operator, has stopped the receiver. */
+    private List<Action> recordAndStartApplier(HostPort server) {
+        RoleState next = cluster.roles().with(server, RoleState.Flag.START_APPLIER);
+        return next.equals(cluster.roles())
+                ? Round.run(server, new Operation.StartApplier())
+                : List.of(new Action.CommitRoles(next));
     }
 
     /** With semi-sync, only a verified member counts: the failover would not wait for another server that fails later. */

@@ -165,11 +165,7 @@ public final class Replicas {
                     return isReceiverStarted(replica)
                             || (source != null
                                     && isApplierRunning(replica)
-                                    && (!replica.server()
-                                                    .sources()
-                                                    .get(0)
-                                                    .error()
-                                                    .isEmpty()
+                                    && (replica.server().sources().get(0).hasEndedWithError()
                                             || cluster.roles().has(source, RoleState.Flag.REPLACED)));
                 })
                 .toList();

@@ -235,4 +235,38 @@ class RelayLogScenarioTest extends Scenario {
         expectLosslessFailover();
         assertThat(sim.master()).isSameAs(db3);
     }
+
+    @Test
+    void when_a_failover_drains_a_replica_that_the_operator_has_stopped_then_its_receiver_stays_stopped() {
+        startAfterFailover(MYSQL);
+        db3.setReceiveLag(1_000);
+        fillRelayLogs();
+        db2.kill();
+        sim.safety.onStoppedByOperator(last);
+        last.stopReplication();
+        unblockAppliers();
+        db3.setReceiveLag(0);
+
+        sim.operator.pause(last, HOUR);
+
+        expectLosslessFailover();
+        expectCompletion();
+        assertThat(last.source()).isSameAs(db3);
+        assertThat(last.isReceiverStarted()).isFalse();
+    }
+
+    @Test
+    void when_the_operator_stops_a_receiver_that_is_reconnecting_then_the_failover_does_not_start_it() {
+        startAfterFailover(MYSQL);
+        sim.operator.prefer(db3);
+        db2.kill();
+        sim.run(500);
+        sim.safety.onStoppedByOperator(last);
+        last.stopReceiver();
+
+        expectLosslessFailover();
+        expectCompletion();
+        assertThat(last.source()).isSameAs(db3);
+        assertThat(last.isReceiverStarted()).isFalse();
+    }
 }

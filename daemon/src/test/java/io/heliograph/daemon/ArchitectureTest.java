@@ -53,6 +53,16 @@ class ArchitectureTest {
     private static final String ROOT = "io.heliograph.";
     private static final String DAEMON = ROOT + "daemon";
     private static final String HA = DAEMON + ".ha";
+
+    /** The packages of the controller that decide, lowest first. */
+    private static final List<String> RULES =
+            List.of("topology", "detect", "plan", "rebuild", "roles", "reparent", "status");
+
+    /** The packages of the controller that run without a clock, threads or I/O, lowest first. */
+    private static final List<String> CORE = Stream.of(List.of("model", "explain"), RULES, List.of("control"))
+            .flatMap(List::stream)
+            .toList();
+
     private static final String[] CLIENT_LIBRARIES = {
         "com.orbitz..",
         "retrofit2..",
@@ -86,6 +96,18 @@ class ArchitectureTest {
 
     private static GivenClassesConjunction in(String... packages) {
         return noClasses().that().resideInAnyPackage(packages);
+    }
+
+    private static GivenClassesConjunction inController(List<String> packages) {
+        return in(packages.stream().map(name -> HA + "." + name).toArray(String[]::new));
+    }
+
+    private static List<Path> sourcesOf(List<String> packages) throws IOException {
+        try (Stream<Path> files = Files.walk(Path.of("src", "main", "java").resolve(HA.replace('.', '/')))) {
+            return files.filter(file ->
+                            packages.contains(file.getParent().getFileName().toString()))
+                    .toList();
+        }
     }
 
     private static void hold(ArchRule rule) {
@@ -204,7 +226,7 @@ class ArchitectureTest {
 
     @Test
     void when_the_controller_steps_then_without_clock_randomness_threads_and_files() {
-        GivenClassesConjunction core = in(HA + ".model", HA + ".explain", HA + ".rules", HA + ".control");
+        GivenClassesConjunction core = inController(CORE);
         holdDeterministic(core);
         hold(core.should()
                 .dependOnClassesThat(resideInAnyPackage(
@@ -217,7 +239,9 @@ class ArchitectureTest {
     /** The table on the architecture page says what the packages use; this says what they may use. */
     @Test
     void when_a_layer_of_the_controller_uses_another_then_only_a_lower_one() {
-        List<String> layers = List.of(DAEMON + ".db", HA + ".model", HA + ".explain", HA + ".rules", HA + ".control");
+        List<String> layers = Stream.concat(
+                        Stream.of(DAEMON + ".db"), CORE.stream().map(name -> HA + "." + name))
+                .toList();
         for (int i = 0; i < layers.size(); i++) {
             hold(in(layers.get(i))
                     .should()
@@ -232,7 +256,7 @@ class ArchitectureTest {
 
     @Test
     void when_a_rule_asks_who_may_be_promoted_then_it_asks_candidates() {
-        hold(in(HA + ".rules", HA + ".control")
+        hold(inController(CORE.subList(CORE.indexOf("topology"), CORE.size()))
                 .and()
                 .haveNameNotMatching(".*\\.Candidates(\\$.*)?")
                 .should()
@@ -266,31 +290,26 @@ class ArchitectureTest {
     @Test
     void when_the_controller_offers_a_command_then_only_its_explain_package_spells_it() throws IOException {
         Pattern commandLine = Pattern.compile("\"[^\"]*\\b(heliograph [a-z]|mysql -|psql -)");
-        Path ha = Path.of("src", "main", "java").resolve(HA.replace('.', '/'));
-        for (String layer : List.of("model", "rules", "control")) {
-            try (Stream<Path> files = Files.list(ha.resolve(layer))) {
-                for (Path file : files.toList()) {
-                    assertThat(Files.readAllLines(file)).as("%s", file).noneMatch(commandLine.asPredicate());
-                }
-            }
+        for (Path file :
+                sourcesOf(CORE.stream().filter(name -> !name.equals("explain")).toList())) {
+            assertThat(Files.readAllLines(file)).as("%s", file).noneMatch(commandLine.asPredicate());
         }
     }
 
     @Test
     void when_a_rule_explains_its_decision_then_only_the_explain_package_has_the_sentence() throws IOException {
         Pattern twoWords = Pattern.compile("^[^\"*/]*(\"[^\"]*\"[^\"]*)*\"[^\"]*[a-z] [a-z][^\"]*\"");
-        try (Stream<Path> files = Files.list(
-                Path.of("src", "main", "java").resolve(HA.replace('.', '/')).resolve("rules"))) {
-            for (Path file : files.toList()) {
-                assertThat(Files.readAllLines(file)).as("%s", file).noneMatch(twoWords.asPredicate());
-            }
+        for (Path file : sourcesOf(RULES)) {
+            assertThat(Files.readAllLines(file)).as("%s", file).noneMatch(twoWords.asPredicate());
         }
     }
 
-    /** Decisions travel as types. A message may be empty, or equal to the last one, but nothing depends on what it says. */
+    /**
+     * Decisions travel as types. A message may be empty, or equal to the last one, but nothing depends on what it says.
+     */
     @Test
     void when_the_controller_decides_then_it_searches_no_text() {
-        GivenClassesConjunction deciding = in(HA + ".model", HA + ".explain", HA + ".rules", HA + ".control")
+        GivenClassesConjunction deciding = inController(CORE)
                 .and()
                 .haveNameNotMatching(".*\\.control\\.Context"); // looks for this project in a stack trace
         hold(deciding.should()

@@ -6,13 +6,15 @@ import java.util.List;
 /**
  * Whether a cluster fails over automatically, and what such a failover may lose.
  *
- * @param semiSync the semi-sync settings that the leader works towards: its servers may send ACKs, and {@link RoleState} says which of them
- *     do. {@link SemiSync#NONE} with asynchronous replication, and unless the mode is {@link Mode#AUTOMATIC}
+ * @param semiSync the semi-sync settings that the leader works towards: its servers may send ACKs, and
+ *     {@link RoleState} says which of them do. {@link SemiSync#NONE} with asynchronous replication, and unless the mode
+ *     is {@link Mode#AUTOMATIC}
  * @param isStrict whether commits keep waiting while too few replicas send ACKs; otherwise the master commits alone
- * @param maxDataLossMillis an automatic failover may promote a replica that lacks the writes of this period before the master was last seen; 0 if semi-sync must
- *     prove that none is lost
+ * @param maxDataLossMillis an automatic failover may promote a replica that lacks the writes of this period before the
+ *     master was last seen; 0 if semi-sync must prove that none is lost
  * @param noPromote servers that are never promoted; sorted
- * @param isAutoRebuild whether the leader rebuilds a master that a lossless failover has replaced, and that cannot rejoin
+ * @param isAutoRebuild whether the leader rebuilds a master that a lossless failover has replaced, and that cannot
+ *     rejoin
  */
 public record FailoverPolicy(
         Mode mode,
@@ -51,7 +53,10 @@ public record FailoverPolicy(
     public record Timing(long delayMillis, long stallTimeoutMillis, long cooldownMillis) {
         public static final Timing DEFAULT = new Timing(1_400, 3_000, 3_600_000);
 
-        /** How long a master may be silent, without closing its connections, before it is replaced. Never less than the delay. */
+        /**
+         * How long a master may be silent, without closing its connections, before it is replaced. Never less than the
+         * delay.
+         */
         public long effectiveStallTimeoutMillis() {
             return Math.max(delayMillis, stallTimeoutMillis);
         }
@@ -104,5 +109,10 @@ public record FailoverPolicy(
 
     public FailoverPolicy withAutoRebuild(boolean next) {
         return new FailoverPolicy(mode, semiSync, isStrict, maxDataLossMillis, noPromote, timing, next);
+    }
+
+    /** Whether the operator has listed this server under {@code --no-promote}. */
+    public boolean neverPromotes(HostPort server) {
+        return noPromote.contains(server);
     }
 }

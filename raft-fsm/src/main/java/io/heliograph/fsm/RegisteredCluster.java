@@ -45,6 +45,11 @@ public record RegisteredCluster(
         return Optional.ofNullable(monitoringOrNull);
     }
 
+    /** Returns the monitored servers, in the operator's order; empty for an unmonitored cluster. */
+    public List<HostPort> servers() {
+        return monitoringOrNull == null ? List.of() : monitoringOrNull.servers();
+    }
+
     /** Returns what the operator has configured; empty for an unmonitored cluster. */
     public Optional<ClusterSettings> settings() {
         return monitoring().map(each -> new ClusterSettings(each.kind(), each.servers(), policy, each.placement()));
@@ -75,7 +80,10 @@ public record RegisteredCluster(
         return isReparenting() || policy.isAutomatic() || roles().hasPendingWork();
     }
 
-    /** Returns the policy's semi-sync settings for the master and the current semi-sync set; {@link SemiSync#NONE} unless it is lossless. */
+    /**
+     * Returns the policy's semi-sync settings for the master and the current semi-sync set; {@link SemiSync#NONE}
+     * unless it is lossless.
+     */
     public SemiSync semiSync() {
         SemiSync wanted = policy.semiSync();
         return !policy.isLossless()
@@ -91,7 +99,9 @@ public record RegisteredCluster(
         return monitoringOrNull == null ? RoleState.NONE : monitoringOrNull.roles();
     }
 
-    /** Returns the {@link Reparent#earlierMasters} of a reparent that would begin now: those that have yet to rejoin. */
+    /**
+     * Returns the {@link Reparent#earlierMasters} of a reparent that would begin now: those that have yet to rejoin.
+     */
     public List<HostPort> unfinishedMasters() {
         return reparentOrNull == null
                 ? List.of()

@@ -114,7 +114,10 @@ public final class StateMachine {
     private final SnapshotCodec snapshots;
     private final StateListener listener;
     private final List<Runnable> changeListeners = new CopyOnWriteArrayList<>();
-    /** The write sets of the new masters in the entry that is being applied. Delivery learns of them last, because it looks them up in the history. */
+    /**
+     * The write sets of the new masters in the entry that is being applied. Delivery learns of them last, because it
+     * looks them up in the history.
+     */
     private final List<String> publishedHeads = new ArrayList<>();
 
     /** The indexes in the revisions of those among them that have replaced another master. */
@@ -193,10 +196,12 @@ public final class StateMachine {
     }
 
     /**
-     * Applies a command to a copy of one cluster and of the pause of all clusters; {@code state} is not changed. Any thread may call it.
+     * Applies a command to a copy of one cluster and of the pause of all clusters; {@code state} is not changed. Any
+     * thread may call it.
      *
      * @param alias the cluster to copy; empty or unknown for none
-     * @param command must read only that cluster and the pause of all clusters, like {@link Pause}, {@link Acknowledge} or {@link AbortReparent}
+     * @param command must read only that cluster and the pause of all clusters, like {@link Pause}, {@link Acknowledge}
+     *     or {@link AbortReparent}
      */
     public static DryRun dryRun(ReplicatedState state, String alias, Command command) {
         ReplicatedState before = state.excerpt(alias);
@@ -299,7 +304,9 @@ public final class StateMachine {
         return publishNewMaster(now, index, command, known, continued(known, command), MasterChange.Kind.PUBLISHED, by);
     }
 
-    /** The highest stored revision wins, so that the result does not depend on the order in which the stores are read. */
+    /**
+     * The highest stored revision wins, so that the result does not depend on the order in which the stores are read.
+     */
     private CommandResult keepMaster(ReplicatedState now, long index, KeepMaster command) {
         SetMaster set = command.command();
         String head = set.prefix() + "/" + set.alias();
@@ -335,7 +342,10 @@ public final class StateMachine {
                 "");
     }
 
-    /** Publishing another master ends a reparent. Refilling the blank keys of the same master must not end the repointing of the others. */
+    /**
+     * Publishing another master ends a reparent. Refilling the blank keys of the same master must not end the
+     * repointing of the others.
+     */
     private static @Nullable Reparent continued(Optional<RegisteredCluster> known, SetMaster command) {
         return known.filter(cluster ->
                         cluster.master().address().equals(command.master().address()))
@@ -461,7 +471,10 @@ public final class StateMachine {
         return new Done(set.revision(), true, set.entries());
     }
 
-    /** Returns the cluster if a decision based on {@code revision} is still valid, and no reparent is demoting its master. */
+    /**
+     * Returns the cluster if a decision based on {@code revision} is still valid, and no reparent is demoting its
+     * master.
+     */
     private static Optional<RegisteredCluster> stillCurrent(ReplicatedState now, String alias, long revision) {
         return now.clusters()
                 .get(alias)
@@ -541,8 +554,7 @@ public final class StateMachine {
                             && !isRestricted(known.get(), reparent, false, command.decidedAt());
                 };
         // a hook acts on the old master's address, which a caller who may only publish can have chosen
-        boolean isOfMonitoredMaster =
-                known.get().monitoring().orElseThrow().servers().contains(reparent.from());
+        boolean isOfMonitoredMaster = known.get().servers().contains(reparent.from());
         FailoverLimit limit = command.limit();
         if (!isAllowed
                 || !isOfMonitoredMaster
@@ -561,7 +573,10 @@ public final class StateMachine {
                 : new Done(Revision.of(now.epoch(), index), true, List.of());
     }
 
-    /** Counts a failover towards the limit. Returns a lossless one without its fence hook, if that would exceed the limit. */
+    /**
+     * Counts a failover towards the limit. Returns a lossless one without its fence hook, if that would exceed the
+     * limit.
+     */
     private static Reparent count(
             ReplicatedState now, RegisteredCluster cluster, Reparent failover, FailoverLimit limit, long time) {
         RecentFailovers recent = now.recentFailovers();
@@ -586,7 +601,10 @@ public final class StateMachine {
         return withoutKeys(!command.aliases().isEmpty());
     }
 
-    /** The new version of the roles voids every decision of the reconciler that is not committed yet, such as to let the master commit alone. */
+    /**
+     * The new version of the roles voids every decision of the reconciler that is not committed yet, such as to let the
+     * master commit alone.
+     */
     private static RegisteredCluster begin(RegisteredCluster cluster, Reparent reparent, long index, String by) {
         // the semi-sync set can have changed since the proposer read it
         Reparent current = cluster.policy().isLossless() ? reparent.with(cluster.semiSync()) : reparent;
@@ -607,8 +625,7 @@ public final class StateMachine {
         for (HostPort server : reparent.baseline().runningAppliers()) {
             roles = roles.with(server, Flag.START_APPLIER);
         }
-        return cluster.withRoles(
-                roles.retaining(cluster.monitoring().orElseThrow().servers()));
+        return cluster.withRoles(roles.retaining(cluster.servers()));
     }
 
     private CommandResult promoteMaster(ReplicatedState now, long index, PromoteMaster command) {
@@ -788,7 +805,7 @@ public final class StateMachine {
         }
         boolean isCurrent = cluster.master().address().equals(command.master())
                 && !cluster.isChangingMaster()
-                && cluster.monitoring().orElseThrow().servers().containsAll(List.of(server, donor));
+                && cluster.servers().containsAll(List.of(server, donor));
         boolean isBusy = roles.isOutOfService(donor)
                 || roles.recipientOf(donor).isPresent()
                 || roles.recipientOf(server).isPresent();
@@ -939,7 +956,10 @@ public final class StateMachine {
         return new Done(next.revision(), !next.equals(known.get()), List.of());
     }
 
-    /** Rejects a change during the demotion of a switchover, which would leave the old master read-only. That phase lasts seconds. */
+    /**
+     * Rejects a change during the demotion of a switchover, which would leave the old master read-only. That phase
+     * lasts seconds.
+     */
     private static Optional<Refused> rejectDuringSwitchover(RegisteredCluster cluster) {
         return Optional.ofNullable(cluster.reparentOrNull())
                 .filter(reparent -> cluster.isDemoting() && !reparent.isFailover())
@@ -1293,11 +1313,12 @@ public final class StateMachine {
     }
 
     /**
-     * Encodes the state for a new group, in a higher epoch. The write sets keep their revisions, so that they overwrite nothing that the old group
-     * wrote after the snapshot. See also {@link ReplicatedState#isRestored} and {@link DesiredState#inherited(String)}.
+     * Encodes the state for a new group, in a higher epoch. The write sets keep their revisions, so that they overwrite
+     * nothing that the old group wrote after the snapshot. See also {@link ReplicatedState#isRestored} and
+     * {@link DesiredState#inherited(String)}.
      *
-     * <p>The servers may have changed roles since the snapshot, so that the new group resumes no reparent, trusts no {@link RoleState},
-     * and starts with automatic failover paused.
+     * <p>The servers may have changed roles since the snapshot, so that the new group resumes no reparent, trusts no
+     * {@link RoleState}, and starts with automatic failover paused.
      *
      * @param group random number of the new group; not 0
      * @param storesEpoch the new epoch is also higher than this one

@@ -74,7 +74,7 @@ class StateMachineMonitoringTest {
         stale = m.configure("orders", two);
         m.done(Machine.publish("orders", "db3:3306"));
         assertThat(m.refused(stale).reason()).isEqualTo(Reason.CONCURRENT_CHANGE);
-        assertThat(cluster().monitoring().orElseThrow().servers()).containsExactly(DB1, DB3);
+        assertThat(cluster().servers()).containsExactly(DB1, DB3);
     }
 
     @Test
@@ -98,7 +98,7 @@ class StateMachineMonitoringTest {
     @Test
     void when_a_promotion_is_detected_then_it_is_published_once_and_no_server_is_eligible_yet() {
         long before = revision();
-        assertThat(cluster().monitoring().orElseThrow().servers()).containsExactly(DB1, DB2, DB3);
+        assertThat(cluster().servers()).containsExactly(DB1, DB2, DB3);
         assertThat(cluster().monitoring().orElseThrow().lastReplicas()).containsExactly(DB2, DB3);
 
         assertThat(m.done(detected("db2:3306", before)).changed()).isTrue();

@@ -395,7 +395,7 @@ class ApplyCommandTest {
 
             assertThat(apply(file).out()).contains("orders: added; master " + two.address());
 
-            assertThat(orders().monitoring().orElseThrow().servers()).hasSize(3);
+            assertThat(orders().servers()).hasSize(3);
             node = TestNode.alone(); // the trio closes its own nodes
         }
     }
@@ -477,7 +477,9 @@ class ApplyCommandTest {
         assertThat(clusters().waiting()).containsExactly("eu-new");
     }
 
-    /** Runs an action once, when at least ten clusters have been added. A batch of commands can add several at a time. */
+    /**
+     * Runs an action once, when at least ten clusters have been added. A batch of commands can add several at a time.
+     */
     private AtomicBoolean midway(Runnable action) {
         AtomicBoolean hasRun = new AtomicBoolean();
         node.state.machine().onChange(() -> {

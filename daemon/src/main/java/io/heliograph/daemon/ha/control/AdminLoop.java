@@ -6,7 +6,7 @@ import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Sample;
-import io.heliograph.daemon.ha.rules.Action;
+import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -23,12 +23,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the rounds in which a node changes the servers of one cluster. The order within a round keeps a deposed leader from doing harm:
+ * Runs the rounds in which a node changes the servers of one cluster. The order within a round keeps a deposed leader
+ * from doing harm:
  *
  * <ol>
- *   <li>take each server's lock, which ends the connection of any earlier leader, and read its status on that connection;
+ *   <li>take each server's lock, which ends the connection of any earlier leader, and read its status on that
+ *       connection;
  *   <li>decide;
- *   <li>pass a Raft barrier: this node was still the leader after it had the locks, so that any later leader must take them away;
+ *   <li>pass a Raft barrier: this node was still the leader after it had the locks, so that any later leader must take
+ *       them away;
  *   <li>execute on the same connections, with a {@link Guard} that is checked between statements.
  * </ol>
  */
@@ -48,12 +51,17 @@ final class AdminLoop {
     /** Servers whose last read succeeded. A round waits for them. */
     private final Set<HostPort> responsive = new HashSet<>();
 
-    /** Servers whose port refused the last read. Outside a reparent, a round waits for them too: a rebuild must see that its server is stopped. */
+    /**
+     * Servers whose port refused the last read. Outside a reparent, a round waits for them too: a rebuild must see that
+     * its server is stopped.
+     */
     private final Set<HostPort> refusing = new HashSet<>();
 
     /** The wait in progress; null while the loop is stopped. */
     private @Nullable Wait wait;
-    /** Whether leadership was confirmed since a connection was last lost. A deposed leader must not take its locks back. */
+    /**
+     * Whether leadership was confirmed since a connection was last lost. A deposed leader must not take its locks back.
+     */
     private boolean isConfirmed;
 
     /** Continues the loop when all its calls have completed, or at its deadline. */
@@ -189,7 +197,7 @@ final class AdminLoop {
             }
         });
         Set<HostPort> skipped = secondAddresses.get();
-        for (HostPort server : cluster.monitoring().orElseThrow().servers()) {
+        for (HostPort server : cluster.servers()) {
             if (busy.containsKey(server) || skipped.contains(server)) {
                 continue;
             }

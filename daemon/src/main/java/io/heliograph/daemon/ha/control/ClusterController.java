@@ -25,27 +25,29 @@ import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.model.Streak;
-import io.heliograph.daemon.ha.rules.Action;
-import io.heliograph.daemon.ha.rules.Assessment;
-import io.heliograph.daemon.ha.rules.Candidates;
-import io.heliograph.daemon.ha.rules.ConnectionUsage;
-import io.heliograph.daemon.ha.rules.DataLoss;
-import io.heliograph.daemon.ha.rules.Durability;
-import io.heliograph.daemon.ha.rules.ErrantTransactions;
-import io.heliograph.daemon.ha.rules.Evidence;
-import io.heliograph.daemon.ha.rules.FailoverOffer;
-import io.heliograph.daemon.ha.rules.FencingOutlook;
-import io.heliograph.daemon.ha.rules.Isolation;
-import io.heliograph.daemon.ha.rules.LossMeasurement;
-import io.heliograph.daemon.ha.rules.Preflight;
-import io.heliograph.daemon.ha.rules.Prerequisites;
-import io.heliograph.daemon.ha.rules.Ranking;
-import io.heliograph.daemon.ha.rules.Replicas;
-import io.heliograph.daemon.ha.rules.Request;
-import io.heliograph.daemon.ha.rules.Roles;
-import io.heliograph.daemon.ha.rules.Round;
-import io.heliograph.daemon.ha.rules.ServerNames;
-import io.heliograph.daemon.ha.rules.Witnesses;
+import io.heliograph.daemon.ha.plan.Action;
+import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.plan.FencingOutlook;
+import io.heliograph.daemon.ha.plan.Holds;
+import io.heliograph.daemon.ha.plan.Ranking;
+import io.heliograph.daemon.ha.plan.Request;
+import io.heliograph.daemon.ha.reparent.Assessment;
+import io.heliograph.daemon.ha.reparent.LossMeasurement;
+import io.heliograph.daemon.ha.reparent.Preflight;
+import io.heliograph.daemon.ha.reparent.Round;
+import io.heliograph.daemon.ha.roles.Roles;
+import io.heliograph.daemon.ha.status.ConnectionUsage;
+import io.heliograph.daemon.ha.status.FailoverOffer;
+import io.heliograph.daemon.ha.topology.DataLoss;
+import io.heliograph.daemon.ha.topology.Durability;
+import io.heliograph.daemon.ha.topology.ErrantTransactions;
+import io.heliograph.daemon.ha.topology.Evidence;
+import io.heliograph.daemon.ha.topology.Isolation;
+import io.heliograph.daemon.ha.topology.Prerequisites;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
+import io.heliograph.daemon.ha.topology.ServerNames;
+import io.heliograph.daemon.ha.topology.Witnesses;
 import io.heliograph.fsm.DryRun;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
@@ -65,8 +67,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The failover side of one monitored MySQL cluster. On every node that has a login, it collects evidence and assesses the readiness. On the
- * leader, it also starts automatic failovers, executes reparents, and reconciles the servers.
+ * The failover side of one monitored MySQL cluster. On every node that has a login, it collects evidence and assesses
+ * the readiness. On the leader, it also starts automatic failovers, executes reparents, and reconciles the servers.
  */
 final class ClusterController {
 
@@ -87,7 +89,9 @@ final class ClusterController {
     private static final Duration EVENTS_TTL = Duration.ofMinutes(5);
 
     private static final Duration PRIVILEGES_INTERVAL = Duration.ofMinutes(1);
-    /** While privileges are missing, or the replication login fails, so that the operator sees the effect of a repair. */
+    /**
+     * While privileges are missing, or the replication login fails, so that the operator sees the effect of a repair.
+     */
     private static final Duration AWAIT_REPAIR_INTERVAL = Duration.ofSeconds(5);
 
     private static final int PROBES_PER_USERS_READ = 20;
@@ -110,7 +114,10 @@ final class ClusterController {
         /** Whether this cluster and hundreds of others have just changed. */
         boolean isInMassOutage(String alias);
 
-        /** Whether nothing has changed in this cluster for a while, and so many are monitored that the probe intervals have grown. */
+        /**
+         * Whether nothing has changed in this cluster for a while, and so many are monitored that the probe intervals
+         * have grown.
+         */
         boolean isStableAmongMany(String alias);
 
         /** See {@link Query.ProbeSoon}. */
@@ -151,7 +158,10 @@ final class ClusterController {
 
         /** The {@link Witnesses#silence} in that round; null for none. */
         private @Nullable Duration replicaSilence;
-        /** The scheduled events that are disabled on the master. Its replicas cannot tell, and any node can lead its failover. */
+        /**
+         * The scheduled events that are disabled on the master. Its replicas cannot tell, and any node can lead its
+         * failover.
+         */
         private @Nullable Sample<Set<String>> disabledEvents;
 
         private @Nullable Moment eventsQueried;
@@ -159,8 +169,8 @@ final class ClusterController {
         private @Nullable ServerStatus lastWritable;
 
         /**
-         * The process of a restarted master whose repromotion is blocked, because only a replica that cannot be promoted has its last transactions; otherwise
-         * empty. The leader begins no second repromotion of that process.
+         * The process of a restarted master whose repromotion is blocked, because only a replica that cannot be
+         * promoted has its last transactions; otherwise empty. The leader begins no second repromotion of that process.
          */
         private String blockedRunId = "";
 
@@ -228,7 +238,9 @@ final class ClusterController {
 
     // ---- inputs
 
-    /** Call for each completed periodic probe of one of the cluster's servers, after {@link Probes#report} includes it. */
+    /**
+     * Call for each completed periodic probe of one of the cluster's servers, after {@link Probes#report} includes it.
+     */
     void onProbe(HostPort server, Sample<Outcome<ServerStatus>> result) {
         cluster().ifPresent(cluster -> {
             tenure(cluster).evidence.observe(cluster, server, result);
@@ -291,7 +303,10 @@ final class ClusterController {
         });
     }
 
-    /** Whether a probe shows nothing that the rules must see at once. Among hundreds of clusters, they then run only every {@link #ROUTINE_INTERVAL}. */
+    /**
+     * Whether a probe shows nothing that the rules must see at once. Among hundreds of clusters, they then run only
+     * every {@link #ROUTINE_INTERVAL}.
+     */
     private boolean isUneventful(RegisteredCluster cluster, Outcome<ServerStatus> probe) {
         ServerStatus status = probe.value();
         return status != null
@@ -308,7 +323,8 @@ final class ClusterController {
     /**
      * Call after each round that evaluated this cluster, on leader and followers.
      *
-     * @param isMasterDead whether the diagnosis is {@code dead-master}, disregarding maintenance; false without a monitoring quorum
+     * @param isMasterDead whether the diagnosis is {@code dead-master}, disregarding maintenance; false without a
+     *     monitoring quorum
      * @param silence see {@link Witnesses#silence}; null for none
      */
     void onRound(Sample<List<Report>> reports, boolean isMasterDead, @Nullable Duration silence) {
@@ -367,7 +383,10 @@ final class ClusterController {
         }
     }
 
-    /** Whether the loop is needed, and may start now. A failover that is due, but may not, joins the {@link FailoverQueue}. */
+    /**
+     * Whether the loop is needed, and may start now. A failover that is due, but may not, joins the
+     * {@link FailoverQueue}.
+     */
     private boolean requestStart(RegisteredCluster cluster, ClusterView view) {
         ProbeResult master = view.get(cluster.master().address());
         boolean hasYieldedSinceProbe = yieldedAt != null
@@ -386,7 +405,10 @@ final class ClusterController {
                 || context.failovers().request(alias, this::refreshEvidence);
     }
 
-    /** Repeats the probe of the dead master if it is too old. Returns true if both it and the last round are recent enough to begin the failover. */
+    /**
+     * Repeats the probe of the dead master if it is too old. Returns true if both it and the last round are recent
+     * enough to begin the failover.
+     */
     boolean refreshEvidence() {
         Tenure current = tenure;
         Moment deadSince = current == null ? null : current.deadStreak.since().orElse(null);
@@ -397,7 +419,10 @@ final class ClusterController {
         return probes.refreshProbeOfMaster(alias, oldest) && isFresh(current.lastRound, ROUND_TTL);
     }
 
-    /** Whether applications lose nothing if other clusters go first: the master, and no other server, accepts writes, and no hook or rebuild is due. */
+    /**
+     * Whether applications lose nothing if other clusters go first: the master, and no other server, accepts writes,
+     * and no hook or rebuild is due.
+     */
     private boolean canWait(RegisteredCluster cluster, ClusterView view) {
         ProbeResult master = view.get(cluster.master().address());
         return master.writable()
@@ -437,7 +462,10 @@ final class ClusterController {
         return localFence.fence(reparentId);
     }
 
-    /** Stops all work on the servers: there is none left, it yields to other clusters, the cluster is no longer monitored, or the term has ended. */
+    /**
+     * Stops all work on the servers: there is none left, it yields to other clusters, the cluster is no longer
+     * monitored, or the term has ended.
+     */
     void close() {
         context.failovers().leave(alias);
         loop.stop();
@@ -466,20 +494,21 @@ final class ClusterController {
             return Optional.of(new Readiness.Blocked(
                     List.of(new Blocker(Blocker.Kind.NO_QUORUM, "this node reaches no majority of the nodes"))));
         }
-        return probes.report(alias)
-                        .keySet()
-                        .containsAll(cluster.monitoring().orElseThrow().servers())
+        return probes.report(alias).keySet().containsAll(cluster.servers())
                 ? Optional.of(assess(state, cluster, ownView(cluster)).readiness())
                 : Optional.empty();
     }
 
-    /** Decides as if the dry run's command had been applied. The command must not change the master: that would end its {@link Tenure}. */
+    /**
+     * Decides as if the dry run's command had been applied. The command must not change the master: that would end its
+     * {@link Tenure}.
+     */
     Optional<Forecast> forecast(DryRun dryRun) {
         ReplicatedState state = dryRun.after();
         return clusterIn(state).map(cluster -> {
             ClusterView view = ownView(cluster);
             RegisteredCluster settled =
-                    Assessment.settled(cluster, view, context.now().millis());
+                    SemiSyncReplicas.settled(cluster, view, context.now().millis());
             Readiness readiness = readiness(state, settled).orElse(null);
             boolean isReachable = view.isReachable(cluster.master().address());
             List<Blocker> holds = holds(state);
@@ -507,7 +536,7 @@ final class ClusterController {
                 || Objects.requireNonNull(cluster.reparentOrNull()).kind() != Reparent.Kind.AUTOMATIC_FAILOVER) {
             return List.of();
         }
-        return Assessment.blockersOfReplacingMaster(cluster, context.now().millis());
+        return Holds.blockersOfReplacingMaster(cluster, context.now().millis());
     }
 
     /** See {@link FailoverOffer#withAcceptedCommand}. */
@@ -520,7 +549,7 @@ final class ClusterController {
     private List<Blocker> preflight(RegisteredCluster cluster, Request request) {
         ClusterView view = ownView(cluster);
         Map<HostPort, Outcome<ServerStatus>> outcomes = new LinkedHashMap<>();
-        for (HostPort server : cluster.monitoring().orElseThrow().servers()) {
+        for (HostPort server : cluster.servers()) {
             outcomes.put(
                     server,
                     view.get(view.aliases().getOrDefault(server, server)).toOutcome());
@@ -609,7 +638,7 @@ final class ClusterController {
             current.attempt().setObservations(observations(cluster));
             HostPort old = Objects.requireNonNull(cluster.reparentOrNull()).from();
             current.attempt()
-                    .setAddressesOfOldMaster(cluster.monitoring().orElseThrow().servers().stream()
+                    .setAddressesOfOldMaster(cluster.servers().stream()
                             .filter(server -> names.canonical(server).equals(old))
                             .toList());
             current.round(new Round(
@@ -641,7 +670,10 @@ final class ClusterController {
         return dueFailover(context.state(), cluster, view);
     }
 
-    /** Returns the automatic failover that is due: of a dead master, if the cluster is ready, or of a restarted one to itself. */
+    /**
+     * Returns the automatic failover that is due: of a dead master, if the cluster is ready, or of a restarted one to
+     * itself.
+     */
     private Optional<Reparent> dueFailover(ReplicatedState state, RegisteredCluster cluster, ClusterView view) {
         HostPort master = cluster.master().address();
         Tenure current = tenure(cluster);
@@ -705,7 +737,10 @@ final class ClusterController {
         }
     }
 
-    /** For a master that has died while it was being made writable. The baseline stays, because the receivers may be stopped by now. */
+    /**
+     * For a master that has died while it was being made writable. The baseline stays, because the receivers may be
+     * stopped by now.
+     */
     private Optional<Reparent> insteadOfRepromotion(ReplicatedState state, RegisteredCluster cluster) {
         return Optional.ofNullable(cluster.reparentOrNull())
                 .filter(running -> running.has(Fact.REPROMOTION)
@@ -719,7 +754,10 @@ final class ClusterController {
                         "automatic failover: the master failed again"));
     }
 
-    /** A master that has crashed gets the failover delay. A silent one gets the stall timeout, from the start of its silence. */
+    /**
+     * A master that has crashed gets the failover delay. A silent one gets the stall timeout, from the start of its
+     * silence.
+     */
     private boolean hasBeenDeadLongEnough(RegisteredCluster cluster, ClusterView view) {
         Tenure current = tenure(cluster);
         Streak dead = current.deadStreak;
@@ -771,7 +809,10 @@ final class ClusterController {
                 "automatic failover: " + cause);
     }
 
-    /** The status with the master's semi-sync settings, or a replica's if this node has never seen it writable; null without semi-sync. */
+    /**
+     * The status with the master's semi-sync settings, or a replica's if this node has never seen it writable; null
+     * without semi-sync.
+     */
     private @Nullable ServerStatus semiSyncSource(RegisteredCluster cluster, ClusterView view) {
         ServerStatus master = tenure(cluster).lastWritable;
         if (master != null) {
@@ -913,8 +954,8 @@ final class ClusterController {
     }
 
     /**
-     * Call when the master, or a replica with a stopped thread, has just responded. Any other fault of a replica can be a consequence of the
-     * master's death, until the master responds again.
+     * Call when the master, or a replica with a stopped thread, has just responded. Any other fault of a replica can be
+     * a consequence of the master's death, until the master responds again.
      */
     private void rememberExcluded(RegisteredCluster cluster, HostPort server) {
         ClusterView view = ownView(cluster);
@@ -1028,7 +1069,10 @@ final class ClusterController {
         }
     }
 
-    /** The test can open a channel on the master, so it waits while that is the operator's. One that gets no answer leaves the last result. */
+    /**
+     * The test can open a channel on the master, so it waits while that is the operator's. One that gets no answer
+     * leaves the last result.
+     */
     private void testReplicationLogin(RegisteredCluster cluster) {
         Tenure current = tenure(cluster);
         long millis = context.now().millis();
@@ -1073,8 +1117,8 @@ final class ClusterController {
     }
 
     /**
-     * This node's probes. If it has never seen the master writable, the master's last status comes from its peers: the Raft log has no server id, and
-     * its position can be hours old.
+     * This node's probes. If it has never seen the master writable, the master's last status comes from its peers: the
+     * Raft log has no server id, and its position can be hours old.
      */
     private ClusterView ownView(RegisteredCluster cluster) {
         ClusterView view = Replicas.view(cluster, probes.report(alias));

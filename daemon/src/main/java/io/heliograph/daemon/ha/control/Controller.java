@@ -16,9 +16,9 @@ import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
-import io.heliograph.daemon.ha.rules.Conditions;
-import io.heliograph.daemon.ha.rules.ConnectionUsage;
-import io.heliograph.daemon.ha.rules.Diagnosis;
+import io.heliograph.daemon.ha.status.Conditions;
+import io.heliograph.daemon.ha.status.ConnectionUsage;
+import io.heliograph.daemon.ha.status.Diagnosis;
 import io.heliograph.fsm.DryRun;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
@@ -46,8 +46,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
 /**
- * Monitors all clusters and performs their switchovers and failovers: events in, effects out. It reads no clock, starts no thread and does
- * no I/O, so that the simulation runs this very class.
+ * Monitors all clusters and performs their switchovers and failovers: events in, effects out. It reads no clock, starts
+ * no thread and does no I/O, so that the simulation runs this very class.
  *
  * <p>Threads: one at a time.
  */
@@ -139,8 +139,8 @@ public final class Controller {
     private @Nullable Moment wakeAt;
 
     /**
-     * @param state the replicated state, which the controller only reads. It may change at any time; the controller first reads
-     *     it at {@link Event.Applied} or {@link Event.LeadershipChanged}
+     * @param state the replicated state, which the controller only reads. It may change at any time; the controller
+     *     first reads it at {@link Event.Applied} or {@link Event.LeadershipChanged}
      */
     public Controller(Supplier<ReplicatedState> state, Settings settings) {
         this.settings = settings;
@@ -151,8 +151,8 @@ public final class Controller {
     }
 
     /**
-     * Handles one event. An exception while handling one cluster becomes an {@link Effect.Log} of the level {@code ERROR}, and does not
-     * affect the others.
+     * Handles one event. An exception while handling one cluster becomes an {@link Effect.Log} of the level
+     * {@code ERROR}, and does not affect the others.
      *
      * @return the effects, in the order in which to perform them
      */
@@ -389,7 +389,10 @@ public final class Controller {
         }
     }
 
-    /** With many clusters, only news is shown before the periodic refresh: assessing a cluster after each probe would delay the probes. */
+    /**
+     * With many clusters, only news is shown before the periodic refresh: assessing a cluster after each probe would
+     * delay the probes.
+     */
     private void refreshSoon(String alias, boolean isNews) {
         Entry entry = clusters.get(alias);
         if (entry != null && (isNews || clusters.size() < MANY_CLUSTERS)) {
@@ -397,7 +400,10 @@ public final class Controller {
         }
     }
 
-    /** Composes the cluster's status; in a later tick, if this one has had its share. The first status is cheap, because it precedes the probes. */
+    /**
+     * Composes the cluster's status; in a later tick, if this one has had its share. The first status is cheap, because
+     * it precedes the probes.
+     */
     private void show(Entry entry) {
         Duration affordable = REFRESH_PER_CLUSTER.multipliedBy(clusters.size());
         entry.refreshAt = context.moment()

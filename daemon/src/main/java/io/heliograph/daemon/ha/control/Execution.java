@@ -17,10 +17,10 @@ import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
-import io.heliograph.daemon.ha.rules.Action;
-import io.heliograph.daemon.ha.rules.Attempt;
-import io.heliograph.daemon.ha.rules.DataLoss;
-import io.heliograph.daemon.ha.rules.Round;
+import io.heliograph.daemon.ha.plan.Action;
+import io.heliograph.daemon.ha.reparent.Attempt;
+import io.heliograph.daemon.ha.reparent.Round;
+import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -40,7 +40,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
-/** Carries out one switchover or failover in one term: turns the actions of the rules into calls, and keeps the timeline. */
+/**
+ * Carries out one switchover or failover in one term: turns the actions of the rules into calls, and keeps the
+ * timeline.
+ */
 final class Execution {
 
     /** Short, because applications cannot write meanwhile. */
@@ -117,7 +120,7 @@ final class Execution {
     void round(Round round) {
         RegisteredCluster cluster = round.cluster();
         Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
-        attempt.setBeingFenced(cluster.monitoring().orElseThrow().servers().stream()
+        attempt.setBeingFenced(cluster.servers().stream()
                 .filter(server -> lastOperations.get(server) instanceof Operation.Fence && loop.isExecuting(server))
                 .findFirst()
                 .orElse(null));
@@ -248,7 +251,10 @@ final class Execution {
                 hooks.facts(), hooks.postPromoteFailure(), waitingFor == null ? null : waitingFor.toWait());
     }
 
-    /** Records what the reparent has been waiting for, so that every node can show it. A repeated operation is a wait, too. */
+    /**
+     * Records what the reparent has been waiting for, so that every node can show it. A repeated operation is a wait,
+     * too.
+     */
     private void noteBlocker(Round round, List<Action> actions, List<Action.Run> runs) {
         String command = round.cluster().isDemoting() ? Commands.abort(alias) : "";
         Optional<Blocker> current = runs.stream()
@@ -280,9 +286,11 @@ final class Execution {
         }
     }
 
-    /** A server that is busy misses the rounds, so that the rules take it for unreachable, and advise to do without it. */
+    /**
+     * A server that is busy misses the rounds, so that the rules take it for unreachable, and advise to do without it.
+     */
     private Optional<Blocker> slowOperation(Round round, Blocker symptom) {
-        return round.cluster().monitoring().orElseThrow().servers().stream()
+        return round.cluster().servers().stream()
                 .filter(server -> server.equals(symptom.server()) || symptom.kind() == Blocker.Kind.NO_CANDIDATE)
                 .filter(server -> loop.isExecuting(server)
                         || (timedOut.contains(server)

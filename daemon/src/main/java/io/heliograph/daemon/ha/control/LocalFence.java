@@ -5,7 +5,7 @@ import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.rules.Replicas;
+import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
 /**
- * Fences a master that the majority cannot reach, but that this node, and so probably the applications of its data centre, can. With
- * asynchronous replication, nothing else stops them from writing there. The node does that when the leader asks.
+ * Fences a master that the majority cannot reach, but that this node, and so probably the applications of its data
+ * centre, can. With asynchronous replication, nothing else stops them from writing there. The node does that when the
+ * leader asks.
  */
 final class LocalFence {
 
@@ -73,7 +74,9 @@ final class LocalFence {
         return isBusy;
     }
 
-    /** Whether a fence is running, or has just failed. The probes need a moment to see writes despite {@code read_only}. */
+    /**
+     * Whether a fence is running, or has just failed. The probes need a moment to see writes despite {@code read_only}.
+     */
     private boolean isUnverified() {
         return isBusy || (failedAt != null && context.isWithin(MAX_PROBE_AGE, failedAt));
     }

@@ -6,6 +6,8 @@ import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.detect.PromotionDetector;
+import io.heliograph.daemon.ha.detect.PromotionDetector.Verdict;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
@@ -15,13 +17,11 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
-import io.heliograph.daemon.ha.rules.Diagnosis;
-import io.heliograph.daemon.ha.rules.ErrantTransactions;
-import io.heliograph.daemon.ha.rules.Membership;
-import io.heliograph.daemon.ha.rules.PromotionDetector;
-import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
-import io.heliograph.daemon.ha.rules.Replicas;
-import io.heliograph.daemon.ha.rules.Witnesses;
+import io.heliograph.daemon.ha.status.Diagnosis;
+import io.heliograph.daemon.ha.topology.ErrantTransactions;
+import io.heliograph.daemon.ha.topology.Membership;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.daemon.ha.topology.Witnesses;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -44,13 +44,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
 /**
- * Runs the monitoring rounds: merges the nodes' probe results, and diagnoses each cluster that is not as published. The leader publishes a
- * promotion when all rounds of {@link #AGREEMENT_PERIOD} agree on it.
+ * Runs the monitoring rounds: merges the nodes' probe results, and diagnoses each cluster that is not as published. The
+ * leader publishes a promotion when all rounds of {@link #AGREEMENT_PERIOD} agree on it.
  *
  * <h2>Failures</h2>
  *
- * A leader that was frozen, or has lost its leadership, changes nothing: its command names the revision of the cluster that it was decided
- * on. A new leader starts to count rounds again; the servers still show the same.
+ * A leader that was frozen, or has lost its leadership, changes nothing: its command names the revision of the cluster
+ * that it was decided on. A new leader starts to count rounds again; the servers still show the same.
  */
 final class Monitor {
 
@@ -62,7 +62,10 @@ final class Monitor {
     private static final Duration URGENT_PERIOD = Duration.ofSeconds(10);
     /** Between two rounds of a follower, which only shows the conditions. */
     private static final Duration FOLLOWER_INTERVAL = Duration.ofMillis(500);
-    /** A follower pauses for this many times the duration of a slow round, because the leader needs the nodes' reports sooner. */
+    /**
+     * A follower pauses for this many times the duration of a slow round, because the leader needs the nodes' reports
+     * sooner.
+     */
     private static final int FOLLOWER_BACKOFF = 5;
     /** How long all rounds must agree before the publication. The new master must have been probed again meanwhile. */
     private static final Duration AGREEMENT_PERIOD = Duration.ofMillis(300);
@@ -82,7 +85,10 @@ final class Monitor {
     private static final int MAX_COMPARED = 200;
     /** The same for a follower, which only shows the conditions. */
     private static final int MAX_COMPARED_BY_FOLLOWER = 50;
-    /** Busy nodes get smaller rounds, down to {@link #SMALL_ROUND}, until they respond within this time: a late report is wasted. */
+    /**
+     * Busy nodes get smaller rounds, down to {@link #SMALL_ROUND}, until they respond within this time: a late report
+     * is wasted.
+     */
     private static final Duration PROMPT_ROUND = Duration.ofMillis(600);
     /** The size of a round that any node can afford. {@link Priority#ROUTINE} clusters fill a round only up to it. */
     private static final int SMALL_ROUND = 20;
@@ -90,7 +96,10 @@ final class Monitor {
     private static final int MIN_ROUTINE = 4;
     /** See {@link Priority#CHANGED}. */
     private static final Duration CHANGED_INTERVAL = Duration.ofSeconds(1);
-    /** For a failover that is about to leave the queue. Must stay below the time for which {@link ClusterController} trusts a round. */
+    /**
+     * For a failover that is about to leave the queue. Must stay below the time for which {@link ClusterController}
+     * trusts a round.
+     */
     private static final Duration QUEUED_INTERVAL = Duration.ofSeconds(3);
     /** Conditions that may be wrong until every server has been probed. */
     private static final Set<Condition> NEEDS_ALL_SERVERS =
@@ -106,13 +115,19 @@ final class Monitor {
         void onRound(String alias, Sample<List<Report>> reports, boolean isMasterDead, @Nullable Duration silence);
     }
 
-    /** Which clusters a round compares if it cannot compare all that are due: those first whose outage is closest to its end. */
+    /**
+     * Which clusters a round compares if it cannot compare all that are due: those first whose outage is closest to its
+     * end.
+     */
     private enum Priority {
         /** A hook has reported a promotion, and the report expires soon. */
         REPORTED,
         /** This round can publish the new master, or precedes the failover. */
         DECISIVE,
-        /** Something has changed since the last comparison, or a failover may have become due. At most once in {@link #CHANGED_INTERVAL}. */
+        /**
+         * Something has changed since the last comparison, or a failover may have become due. At most once in
+         * {@link #CHANGED_INTERVAL}.
+         */
         CHANGED,
         ROUTINE
     }
@@ -153,7 +168,10 @@ final class Monitor {
         /** See {@link Membership#hasLeavingMember}. */
         private boolean hasLeavingMember;
 
-        /** Whether the diagnosis may be out of date: a node has seen an unpublished change since, or a round without a quorum has ended the proposal. */
+        /**
+         * Whether the diagnosis may be out of date: a node has seen an unpublished change since, or a round without a
+         * quorum has ended the proposal.
+         */
         private boolean isOutdated;
 
         private boolean isCommitting;
@@ -291,7 +309,9 @@ final class Monitor {
         return context.moment().since(Objects.requireNonNull(clusters.get(alias)).demotingSince);
     }
 
-    /** Starts a round if one is due. Returns the start of the next one; null while one runs, or no cluster is monitored. */
+    /**
+     * Starts a round if one is due. Returns the start of the next one; null while one runs, or no cluster is monitored.
+     */
     @Nullable
     Moment advance() {
         if (isRoundRunning || clusters.isEmpty()) {
@@ -407,8 +427,7 @@ final class Monitor {
         }
         Duration waited = context.moment().since(round.received());
         long freshMillis = Math.min(ClusterView.FRESH.minus(waited).toMillis(), revisionMillis);
-        ClusterView view = ClusterView.merge(
-                        cluster.monitoring().orElseThrow().servers(), reports, freshMillis, context.voters())
+        ClusterView view = ClusterView.merge(cluster.servers(), reports, freshMillis, context.voters())
                 .map(merged -> Replicas.withoutRecipients(cluster, merged))
                 .orElse(null);
         boolean isMasterDead = false;
@@ -451,8 +470,8 @@ final class Monitor {
     }
 
     /**
-     * Whether the state of a server is unknown because its probes have not completed, as opposed to a name that does not resolve. If that lasts, the
-     * nodes report an {@link Overload}.
+     * Whether the state of a server is unknown because its probes have not completed, as opposed to a name that does
+     * not resolve. If that lasts, the nodes report an {@link Overload}.
      */
     private boolean lacksFreshResults(ClusterView view, List<Map<HostPort, ProbeResult>> reports, long freshMillis) {
         return view.servers().keySet().stream()
@@ -471,7 +490,7 @@ final class Monitor {
     /** Whether the nodes have probed the master since its publication, and all other servers once. */
     private static boolean hasBeenProbed(
             Progress progress, List<Map<HostPort, ProbeResult>> reports, long revisionMillis) {
-        List<HostPort> servers = progress.cluster.monitoring().orElseThrow().servers();
+        List<HostPort> servers = progress.cluster.servers();
         HostPort master = progress.cluster.master().address();
         progress.hasProbedAll |=
                 servers.stream().allMatch(server -> reports.stream().anyMatch(report -> report.containsKey(server)));

@@ -4,6 +4,8 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.detect.PromotionDetector;
+import io.heliograph.daemon.ha.detect.PromotionDetector.Verdict;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.MasterEvidence;
@@ -13,13 +15,11 @@ import io.heliograph.daemon.ha.model.ReceiverStall;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.ServerHistory;
-import io.heliograph.daemon.ha.rules.Candidates;
-import io.heliograph.daemon.ha.rules.ErrantTransactions;
-import io.heliograph.daemon.ha.rules.Membership;
-import io.heliograph.daemon.ha.rules.PromotionDetector;
-import io.heliograph.daemon.ha.rules.PromotionDetector.Verdict;
-import io.heliograph.daemon.ha.rules.Replicas;
-import io.heliograph.daemon.ha.rules.ServerNames;
+import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.topology.ErrantTransactions;
+import io.heliograph.daemon.ha.topology.Membership;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.daemon.ha.topology.ServerNames;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -39,12 +39,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes the servers of all monitored clusters, and keeps the last result of each: the published master every second, replicas less often,
- * and all servers of a cluster that has just changed five times a second. With thousands of clusters the intervals grow, and the first
- * node that notices a change tells the others.
+ * Probes the servers of all monitored clusters, and keeps the last result of each: the published master every second,
+ * replicas less often, and all servers of a cluster that has just changed five times a second. With thousands of
+ * clusters the intervals grow, and the first node that notices a change tells the others.
  *
- * <p>Each cluster has a <em>turn</em> every one to three seconds, in which its due servers are probed. An unstable cluster is also probed between its turns,
- * but the more of them there are, the less often: see {@link #minInterval}.
+ * <p>Each cluster has a <em>turn</em> every one to three seconds, in which its due servers are probed. An unstable
+ * cluster is also probed between its turns, but the more of them there are, the less often: see {@link #minInterval}.
  */
 final class ProbeScheduler implements ClusterController.Probes {
 
@@ -60,7 +60,10 @@ final class ProbeScheduler implements ClusterController.Probes {
     private static final int URGENCY = 40;
 
     private static final Duration STABLE_AFTER = MASTER_INTERVAL.multipliedBy(URGENCY);
-    /** Each monitored cluster adds this much to the probe interval of stable masters, and each unstable one to the {@link #minInterval}. */
+    /**
+     * Each monitored cluster adds this much to the probe interval of stable masters, and each unstable one to the
+     * {@link #minInterval}.
+     */
     private static final Duration INTERVAL_PER_CLUSTER = Duration.ofMillis(10);
 
     private static final Duration MAX_MASTER_INTERVAL = Duration.ofSeconds(3);
@@ -68,7 +71,10 @@ final class ProbeScheduler implements ClusterController.Probes {
     private static final Duration MAX_REPLICA_INTERVAL = Duration.ofSeconds(8);
     /** More probes would overload this node, until healthy servers time out and appear dead. */
     private static final int MAX_IN_FLIGHT = 200;
-    /** A probe that takes this many times the average latency no longer counts as in flight, so that dead servers do not starve others. */
+    /**
+     * A probe that takes this many times the average latency no longer counts as in flight, so that dead servers do not
+     * starve others.
+     */
     private static final int SLOW_PROBE_FACTOR = 4;
 
     private static final int LATENCY_SAMPLES = 16;
@@ -129,7 +135,8 @@ final class ProbeScheduler implements ClusterController.Probes {
     /**
      * Whether a cluster is as published, as far as this node sees.
      *
-     * @param isUrgent whether it may need another master; false for a problem that can last for months, such as a replica that is off
+     * @param isUrgent whether it may need another master; false for a problem that can last for months, such as a
+     *     replica that is off
      */
     private record Difference(boolean isDifferent, boolean isUrgent, Moment comparedAt) {}
 
@@ -155,12 +162,18 @@ final class ProbeScheduler implements ClusterController.Probes {
         private Map<HostPort, ServerStatus> known = Map.of();
         /** When this node first saw its revision. */
         private Moment publishedAt = context.moment();
-        /** When a probe result last changed. A new cluster starts as stable, so that thousands of new ones do not starve each other. */
+        /**
+         * When a probe result last changed. A new cluster starts as stable, so that thousands of new ones do not starve
+         * each other.
+         */
         private Moment changedAt = publishedAt.plus(STABLE_AFTER.negated());
         /** The same, or later if other nodes or failover tools have reported a change. */
         private Moment expeditedAt = changedAt;
 
-        /** The last result of each server under its canonical names; valid until the next result, while {@link #cachedVersion} is the {@link #version}. */
+        /**
+         * The last result of each server under its canonical names; valid until the next result, while
+         * {@link #cachedVersion} is the {@link #version}.
+         */
         private final Map<Target, ProbeResult> observed = new HashMap<>();
 
         private long cachedVersion;
@@ -184,8 +197,8 @@ final class ProbeScheduler implements ClusterController.Probes {
         }
 
         /**
-         * Whether this tick is its turn. The alias spreads the turns of the clusters, and the node's id those of the nodes, so that one of them notices a hung
-         * master early.
+         * Whether this tick is its turn. The alias spreads the turns of the clusters, and the node's id those of the
+         * nodes, so that one of them notices a hung master early.
          */
         boolean advanceTurn() {
             if (nextTurn == 0) {
@@ -224,7 +237,10 @@ final class ProbeScheduler implements ClusterController.Probes {
     /** When each running probe was started. */
     private final Map<Target, Moment> inFlight = new LinkedHashMap<>();
 
-    /** Counts changes of servers and clusters: any of them can change which server an address refers to, even in another cluster. */
+    /**
+     * Counts changes of servers and clusters: any of them can change which server an address refers to, even in another
+     * cluster.
+     */
     private long version;
 
     /** Also counts those that this node has missed, so that a busy node keeps its intervals. */
@@ -333,8 +349,9 @@ final class ProbeScheduler implements ClusterController.Probes {
     }
 
     /**
-     * The shortest interval that this node can afford between two probes of an unstable cluster, in nanoseconds. It grows with the number of such clusters. Only
-     * those that await a promotion count for each other, so that a thousand old outages do not delay the end of a new one.
+     * The shortest interval that this node can afford between two probes of an unstable cluster, in nanoseconds. It
+     * grows with the number of such clusters. Only those that await a promotion count for each other, so that a
+     * thousand old outages do not delay the end of a new one.
      */
     private long minInterval(Cluster cluster) {
         return (cluster.awaitsPromotion() ? awaitingPromotion : unstable) * INTERVAL_PER_CLUSTER.toNanos();
@@ -419,7 +436,10 @@ final class ProbeScheduler implements ClusterController.Probes {
                 .count();
     }
 
-    /** A master that is slow to respond may hang. Its replicas are probed at once, because their silence counts only from a probe. */
+    /**
+     * A master that is slow to respond may hang. Its replicas are probed at once, because their silence counts only
+     * from a probe.
+     */
     private void noteIfSlow(Target target, Moment sent) {
         Duration limit = Duration.ofNanos(Math.max(TICK.toNanos(), SLOW_PROBE_FACTOR * averageLatencyNanos));
         if (target.isSlow || context.isWithin(limit, sent)) {
@@ -499,8 +519,8 @@ final class ProbeScheduler implements ClusterController.Probes {
     }
 
     /**
-     * Whether a server of a cluster that {@link #isThrottled} is probed in each turn, rather than in every second one. One node is enough to notice a change, and
-     * only the leader can act on it.
+     * Whether a server of a cluster that {@link #isThrottled} is probed in each turn, rather than in every second one.
+     * One node is enough to notice a change, and only the leader can act on it.
      */
     private boolean needsEveryTurn(Cluster cluster, Target target) {
         if (!context.isLeader()) {
@@ -633,7 +653,10 @@ final class ProbeScheduler implements ClusterController.Probes {
         return all;
     }
 
-    /** The names of a cluster's servers, preferring the given statuses to those of the last probes. Valid during this step. */
+    /**
+     * The names of a cluster's servers, preferring the given statuses to those of the last probes. Valid during this
+     * step.
+     */
     @Override
     public ServerNames names(RegisteredCluster cluster, Map<HostPort, ServerStatus> statuses) {
         return new ServerNames(
@@ -647,7 +670,7 @@ final class ProbeScheduler implements ClusterController.Probes {
     ServerNames copyOfNames(RegisteredCluster cluster, Map<HostPort, ServerStatus> statuses) {
         Map<HostPort, ServerStatus> identities = new HashMap<>(statuses);
         Stream.concat(
-                        cluster.monitoring().orElseThrow().servers().stream(),
+                        cluster.servers().stream(),
                         statuses.values().stream()
                                 .flatMap(status -> status.sources().stream())
                                 .map(ServerNames::addressOf))
@@ -686,7 +709,8 @@ final class ProbeScheduler implements ClusterController.Probes {
     }
 
     /**
-     * As {@link #expedite}, because a hook has reported a promotion. The report expires after {@link Controller#HOOK_VALIDITY}.
+     * As {@link #expedite}, because a hook has reported a promotion. The report expires after
+     * {@link Controller#HOOK_VALIDITY}.
      *
      * @param isOwn whether the hook has called this node
      * @return false if this node does not probe the cluster
@@ -770,8 +794,7 @@ final class ProbeScheduler implements ClusterController.Probes {
             return new Difference(isBlank, isBlank, context.moment());
         }
         long freshMillis = Duration.ofNanos(3 * replicaIntervalNanos).toMillis();
-        ClusterView view = ClusterView.merge(
-                        cluster.monitoring().orElseThrow().servers(), List.of(report), freshMillis, 1)
+        ClusterView view = ClusterView.merge(cluster.servers(), List.of(report), freshMillis, 1)
                 .map(merged -> Replicas.withoutRecipients(cluster, merged))
                 .orElseThrow();
         HostPort master = cluster.master().address();

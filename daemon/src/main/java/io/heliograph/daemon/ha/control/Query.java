@@ -6,7 +6,7 @@ import io.heliograph.daemon.ha.model.Forecast;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Report;
-import io.heliograph.daemon.ha.rules.ServerNames;
+import io.heliograph.daemon.ha.topology.ServerNames;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.Collection;
@@ -28,27 +28,36 @@ public sealed interface Query<R> {
     record Promotion(String alias, HostPort master) implements Query<Boolean> {}
 
     /**
-     * Makes the old master of a failover read-only, if this node reaches it. Returns what is pending; empty if nothing is. The environment
-     * adds the stores that still name that master.
+     * Makes the old master of a failover read-only, if this node reaches it. Returns what is pending; empty if nothing
+     * is. The environment adds the stores that still name that master.
      */
     record Fence(String alias, long reparentId) implements Query<String> {}
 
     /** This node's last probe result for each server of a cluster; empty if it does not probe the cluster. */
     record Probes(String alias) implements Query<Map<HostPort, ProbeResult>> {}
 
-    /** The replication lag of each replica in seconds, for those of these clusters that are probed; -1 if it is unknown, or its probe is not fresh. */
+    /**
+     * The replication lag of each replica in seconds, for those of these clusters that are probed; -1 if it is unknown,
+     * or its probe is not fresh.
+     */
     record Lags(Collection<String> aliases) implements Query<Map<String, Map<HostPort, Integer>>> {}
 
     /** The monitored server that an address refers to; the address itself if there is none. */
     record Canonical(String alias, HostPort address) implements Query<HostPort> {}
 
-    /** The names of a cluster's servers, preferring statuses that the caller has just read. Any thread may use the reply. */
+    /**
+     * The names of a cluster's servers, preferring statuses that the caller has just read. Any thread may use the
+     * reply.
+     */
     record Names(RegisteredCluster cluster, Map<HostPort, ServerStatus> statuses) implements Query<ServerNames> {}
 
     /** The readiness of a cluster, assessed now. */
     record Assess(String alias) implements Query<Optional<Readiness>> {}
 
-    /** What a command would do to a cluster. Changes nothing. See {@link io.heliograph.fsm.StateMachine#dryRun} for the parameters. */
+    /**
+     * What a command would do to a cluster. Changes nothing. See {@link io.heliograph.fsm.StateMachine#dryRun} for the
+     * parameters.
+     */
     record DryRunOf(String alias, Command command) implements Query<Forecast> {}
 
     /** Has the servers of a cluster probed in the next tick. False if this node does not probe it. */

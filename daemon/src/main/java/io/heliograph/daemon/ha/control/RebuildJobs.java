@@ -3,8 +3,8 @@ package io.heliograph.daemon.ha.control;
 import io.heliograph.command.RoleState;
 import io.heliograph.daemon.ha.model.RebuildJob;
 import io.heliograph.daemon.ha.model.Sample;
-import io.heliograph.daemon.ha.rules.Action;
-import io.heliograph.daemon.ha.rules.RebuildMemory;
+import io.heliograph.daemon.ha.plan.Action;
+import io.heliograph.daemon.ha.rebuild.RebuildMemory;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.HashSet;
@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Runs the jobs and reads of one cluster's rebuilds beside its {@link AdminLoop}. A server's next job waits until the previous one has ended. */
+/**
+ * Runs the jobs and reads of one cluster's rebuilds beside its {@link AdminLoop}. A server's next job waits until the
+ * previous one has ended.
+ */
 final class RebuildJobs {
 
     private final String alias;

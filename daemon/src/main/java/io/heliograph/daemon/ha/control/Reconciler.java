@@ -14,10 +14,11 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Sample;
-import io.heliograph.daemon.ha.rules.Action;
-import io.heliograph.daemon.ha.rules.FormerMasters;
-import io.heliograph.daemon.ha.rules.RoleMemory;
-import io.heliograph.daemon.ha.rules.Roles;
+import io.heliograph.daemon.ha.plan.Action;
+import io.heliograph.daemon.ha.plan.Leader;
+import io.heliograph.daemon.ha.roles.RoleMemory;
+import io.heliograph.daemon.ha.roles.Roles;
+import io.heliograph.daemon.ha.topology.FormerMasters;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -33,7 +34,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
-/** Carries out the actions of {@link Roles} for one cluster, during a reparent and outside one, and logs what they change. */
+/**
+ * Carries out the actions of {@link Roles} for one cluster, during a reparent and outside one, and logs what they
+ * change.
+ */
 final class Reconciler {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
@@ -88,8 +92,8 @@ final class Reconciler {
     }
 
     /**
-     * Call for each successful periodic probe. A probe does not show a replica's scheduled events, so the leader reads them separately. On MySQL,
-     * {@code super_read_only} stops them (MySQL manual, "Server System Variables").
+     * Call for each successful periodic probe. A probe does not show a replica's scheduled events, so the leader reads
+     * them separately. On MySQL, {@code super_read_only} stops them (MySQL manual, "Server System Variables").
      */
     void refreshEvents(RegisteredCluster cluster, HostPort server, ServerStatus status) {
         if (context.isLeader()
@@ -106,8 +110,9 @@ final class Reconciler {
     }
 
     /**
-     * Call for each periodic probe of any server. Keeps the writers away from each of the {@link FormerMasters}, also during a pause or maintenance.
-     * It needs no lock, so that it delays no round: it does nothing on a writable server.
+     * Call for each periodic probe of any server. Keeps the writers away from each of the {@link FormerMasters}, also
+     * during a pause or maintenance. It needs no lock, so that it delays no round: it does nothing on a writable
+     * server.
      */
     void drainFormerMasters(RegisteredCluster cluster, Predicate<HostPort> isReachable) {
         if (!context.isLeader() || isDraining || cluster.isChangingMaster() || !context.hasCome(nextDrain)) {
@@ -156,12 +161,7 @@ final class Reconciler {
 
     private Roles roles(RegisteredCluster cluster, ClusterView view, ClusterView probes) {
         return new Roles(
-                cluster,
-                view,
-                probes,
-                memory,
-                new Roles.Leader(context.state(), context.leaderTerm(), hooks),
-                context.now());
+                cluster, view, probes, memory, new Leader(context.state(), context.leaderTerm(), hooks), context.now());
     }
 
     private void enter(RegisteredCluster cluster) {
@@ -206,7 +206,10 @@ final class Reconciler {
                 () -> pause);
     }
 
-    /** Commits a new {@link RoleState}, or starts the reads that need no lock. Returns true for a commit, which ends the round. */
+    /**
+     * Commits a new {@link RoleState}, or starts the reads that need no lock. Returns true for a commit, which ends the
+     * round.
+     */
     boolean perform(RegisteredCluster cluster, List<Action> actions) {
         for (Action action : actions) {
             if (action instanceof Action.CommitRoles record) {
@@ -240,7 +243,10 @@ final class Reconciler {
         return false;
     }
 
-    /** Receives the results of the operations that this round starts. One that outlasts its reparent or term says nothing about the next. */
+    /**
+     * Receives the results of the operations that this round starts. One that outlasts its reparent or term says
+     * nothing about the next.
+     */
     BiConsumer<Action.Run, Sample<? extends Outcome<?>>> completion() {
         Scope started = scope;
         return (run, result) -> {
@@ -283,9 +289,7 @@ final class Reconciler {
     private void logChanges(RegisteredCluster cluster, RoleState next) {
         RoleState before = cluster.roles();
         HostPort master = cluster.master().address();
-        cluster.monitoring()
-                .orElseThrow()
-                .servers()
+        cluster.servers()
                 .forEach(server -> logRebuild(
                         server, before.of(server).rebuild(), next.of(server).rebuild()));
         if (!before.members().equals(next.members())) {

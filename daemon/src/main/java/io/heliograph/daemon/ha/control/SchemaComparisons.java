@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * records the {@link MissingSchemas} in the log. A replica has entered service if the log has no result for its
  * process, or if its replication was stopped, as for loading a dump.
  *
- * <p>The order of the reads keeps a concurrent {@code CREATE DATABASE} or {@code DROP DATABASE} from excluding a replica:
+ * <p>The order of the reads keeps a concurrent {@code CREATE DATABASE} or {@code DROP DATABASE} from excluding a
+ * replica:
  *
  * <ol>
  *   <li>list the master's schemas;
@@ -36,7 +37,9 @@ final class SchemaComparisons {
     /** On a master whose schemas change all the time, one counts as missing if it was in each of this many passes. */
     private static final int MAX_PASSES = 10;
 
-    /** In probe intervals: after a failed read, and while a replica is excluded, so that a repair ends the exclusion. */
+    /**
+     * In probe intervals: after a failed read, and while a replica is excluded, so that a repair ends the exclusion.
+     */
     private static final int RETRY_INTERVALS = 10;
 
     /** In probe intervals, while the admin user cannot see all schemas. */
@@ -58,7 +61,7 @@ final class SchemaComparisons {
 
     /** Call for each successful periodic probe, while the master is writable. */
     void onProbe(RegisteredCluster cluster, HostPort server, ServerStatus status) {
-        running.keySet().retainAll(cluster.monitoring().orElseThrow().servers());
+        running.keySet().retainAll(cluster.servers());
         MissingSchemas recorded = cluster.roles().of(server).missingSchemas();
         if (!mayCompare(cluster, server)) {
             running.remove(server);

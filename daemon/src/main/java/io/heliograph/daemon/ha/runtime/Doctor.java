@@ -28,9 +28,9 @@ import io.heliograph.daemon.ha.model.Checklist.Need;
 import io.heliograph.daemon.ha.model.Checklist.State;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
-import io.heliograph.daemon.ha.rules.Prerequisites;
-import io.heliograph.daemon.ha.rules.Prerequisites.Violation;
-import io.heliograph.daemon.ha.rules.Request;
+import io.heliograph.daemon.ha.plan.Request;
+import io.heliograph.daemon.ha.topology.Prerequisites;
+import io.heliograph.daemon.ha.topology.Prerequisites.Violation;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
@@ -64,8 +64,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the {@link Checklist} of a MySQL or MariaDB cluster. Every node tests its own logins; everything else comes from the
- * {@link ReparentPlanner}. It writes nothing to the servers, but the master opens a temporary replication channel, as in a dry run.
+ * Builds the {@link Checklist} of a MySQL or MariaDB cluster. Every node tests its own logins; everything else comes
+ * from the {@link ReparentPlanner}. It writes nothing to the servers, but the master opens a temporary replication
+ * channel, as in a dry run.
  *
  * <p><b>Threads:</b> any; {@link #check} blocks for up to several seconds.
  */
@@ -84,13 +85,22 @@ public final class Doctor {
     /** Where the servers and the master of a cluster come from. */
     public enum Origin {
         REGISTERED,
-        /** An administrator's request names the servers. The master is the published one, the only writable one, or named, too. */
+        /**
+         * An administrator's request names the servers. The master is the published one, the only writable one, or
+         * named, too.
+         */
         DECLARED,
-        /** As {@link #DECLARED}, but the nodes cannot tell the master. Any server stands in for it, and so is not trusted. */
+        /**
+         * As {@link #DECLARED}, but the nodes cannot tell the master. Any server stands in for it, and so is not
+         * trusted.
+         */
         DECLARED_WITHOUT_MASTER
     }
 
-    /** @param isDeclared whether an administrator has named these servers in the request, so that each node may log in to them */
+    /**
+     * @param isDeclared whether an administrator has named these servers in the request, so that each node may log in
+     *     to them
+     */
     private record LoginRequest(
             String alias, List<HostPort> servers, LoginCheck.Rebuilds rebuilds, boolean isDeclared) {}
 
@@ -188,7 +198,8 @@ public final class Doctor {
      * Checks a cluster. A failed query is part of the result, and is not thrown.
      *
      * @param cluster must be monitored as MySQL or MariaDB
-     * @param origin unless the cluster is registered, the caller must be an administrator, and have added the servers to the {@link NamedServers}
+     * @param origin unless the cluster is registered, the caller must be an administrator, and have added the servers
+     *     to the {@link NamedServers}
      * @param includesRebuild whether to check what a rebuild needs even if automatic rebuild is off
      * @param allowedUsers see {@link ReparentPlanner#plan(RegisteredCluster, Request, Set)}
      */
@@ -230,7 +241,7 @@ public final class Doctor {
             this.origin = origin;
             this.rebuilds = rebuilds;
             this.cluster = cluster;
-            this.servers = cluster.monitoring().orElseThrow().servers();
+            this.servers = cluster.servers();
             this.master = cluster.master().address();
         }
 
@@ -363,10 +374,11 @@ public final class Doctor {
         }
 
         /**
-         * Adds what a login lacks on any server to the master's accounts, from where it replicates. A replica must not decide who gets
-         * access to the master: the privileges are limited to those that the master needs, and the host is the one that the master names,
-         * or the member's address. A login that works on the master keeps its account and password: a more specific account would shadow
-         * it. The user and the privileges are this node's own, not a peer's, unless this node has no result from the master.
+         * Adds what a login lacks on any server to the master's accounts, from where it replicates. A replica must not
+         * decide who gets access to the master: the privileges are limited to those that the master needs, and the host
+         * is the one that the master names, or the member's address. A login that works on the master keeps its account
+         * and password: a more specific account would shadow it. The user and the privileges are this node's own, not a
+         * peer's, unless this node has no result from the master.
          */
         private void repair(String id, Logins node, User user, HostPort server, LoginCheck login) {
             LoginCheck onMaster =
@@ -473,8 +485,8 @@ public final class Doctor {
         }
 
         /**
-         * Only the master can test the password: on a replica, a second channel would disturb the first. For a replica, this only looks
-         * its account up on the master.
+         * Only the master can test the password: on a replica, a second channel would disturb the first. For a replica,
+         * this only looks its account up on the master.
          */
         private void checkReplicationUser(PreflightServers connections) {
             ReplicationLogin login = settings.replication().apply(cluster.alias());
@@ -519,7 +531,8 @@ public final class Doctor {
 
         /**
          * @param test the result of {@link #testReplication}; null for a replica
-         * @param isInUse whether replicas log in as this user; a new account could then hide theirs, so it must be known to be missing
+         * @param isInUse whether replicas log in as this user; a new account could then hide theirs, so it must be
+         *     known to be missing
          */
         private void checkReplicationAccount(
                 PreflightServers connections,
@@ -573,8 +586,9 @@ public final class Doctor {
         }
 
         /**
-         * The IP addresses from which each server may connect to the others: usually its own. If the master sees a replica come from
-         * elsewhere, because of NAT or a second interface, that replica gets every address that belongs to no server.
+         * The IP addresses from which each server may connect to the others: usually its own. If the master sees a
+         * replica come from elsewhere, because of NAT or a second interface, that replica gets every address that
+         * belongs to no server.
          */
         private Map<HostPort, List<String>> clientAddresses(PreflightServers connections) {
             Map<HostPort, List<String>> addresses = new LinkedHashMap<>();
@@ -626,7 +640,10 @@ public final class Doctor {
 
         // ---- a server that does not replicate
 
-        /** As in {@link #repair}, the users and privileges are this node's own, and the master names the hosts. A copy brings all other accounts. */
+        /**
+         * As in {@link #repair}, the users and privileges are this node's own, and the master names the hosts. A copy
+         * brings all other accounts.
+         */
         private void describeNewServer(PreflightServers connections) {
             Logins own = nodes.get(self);
             ServerStatus source = connections.statuses().get(master);

@@ -15,9 +15,9 @@ import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Report;
-import io.heliograph.daemon.ha.rules.Candidates;
-import io.heliograph.daemon.ha.rules.Replicas;
-import io.heliograph.daemon.ha.rules.ServerNames;
+import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.daemon.ha.topology.ServerNames;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.StateMachine;
@@ -44,8 +44,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A node's running {@link Controller}, as the API, the metrics and the notifications see it.
  *
- * <p>Threads: any. {@link #status} and {@link #conditions} never block. The methods that query the controller wait for its event loop,
- * usually for less than a millisecond, and throw {@link CompletionException} if it is closed or does not reply within ten seconds.
+ * <p>Threads: any. {@link #status} and {@link #conditions} never block. The methods that query the controller wait for
+ * its event loop, usually for less than a millisecond, and throw {@link CompletionException} if it is closed or does
+ * not reply within ten seconds.
  */
 public final class LiveController implements AutoCloseable {
 
@@ -54,7 +55,8 @@ public final class LiveController implements AutoCloseable {
      *
      * @param dataCentre of this node
      * @param probes connections to database servers by type
-     * @param kinds the keys of {@code probes} that this node currently has a login for; it does not probe clusters of other types
+     * @param kinds the keys of {@code probes} that this node currently has a login for; it does not probe clusters of
+     *     other types
      * @param replication the replication user for a cluster's alias; null for none
      * @param usersOfCluster the users that are configured for a cluster's alias, instead of for all clusters
      * @param hasSameLogins whether two aliases select the same logins
@@ -182,7 +184,10 @@ public final class LiveController implements AutoCloseable {
         return doctor;
     }
 
-    /** Finds the nodes and stores that would not receive a new master, and lets the readiness warn of them. Blocks for up to three seconds. */
+    /**
+     * Finds the nodes and stores that would not receive a new master, and lets the readiness warn of them. Blocks for
+     * up to three seconds.
+     */
     public List<String> undeliverable() {
         List<String> found = undeliverable.get();
         lastUndeliverable = found;
@@ -246,7 +251,10 @@ public final class LiveController implements AutoCloseable {
         return loop.ask(new Query.Names(cluster, statuses));
     }
 
-    /** A hook has reported that another tool promoted this server. The report expires after {@link Controller#HOOK_VALIDITY}. */
+    /**
+     * A hook has reported that another tool promoted this server. The report expires after
+     * {@link Controller#HOOK_VALIDITY}.
+     */
     public void reportPromotion(String alias, HostPort master) {
         loop.ask(new Query.Promotion(alias, master));
     }
@@ -256,7 +264,10 @@ public final class LiveController implements AutoCloseable {
         return environment.reportsOfAll(aliases);
     }
 
-    /** The {@code node.data-centre} of each member; for one that does not respond within a second, its id, which is the default. Blocks. */
+    /**
+     * The {@code node.data-centre} of each member; for one that does not respond within a second, its id, which is the
+     * default. Blocks.
+     */
     public Set<String> dataCentresOfNodes() {
         Map<String, String> byId = new HashMap<>();
         log.members().forEach(member -> byId.put(member.id(), member.id()));
@@ -286,7 +297,7 @@ public final class LiveController implements AutoCloseable {
     public static ClusterView merge(RegisteredCluster cluster, Collection<Map<HostPort, ProbeResult>> reports) {
         List<Map<HostPort, ProbeResult>> some =
                 reports.stream().filter(report -> !report.isEmpty()).toList();
-        List<HostPort> servers = cluster.monitoring().orElseThrow().servers();
+        List<HostPort> servers = cluster.servers();
         return ClusterView.merge(servers, some, ClusterView.FRESH.toMillis(), some.size())
                 .map(merged -> Replicas.withoutRecipients(cluster, merged))
                 .orElseGet(() -> ClusterView.of(ClusterView.Basis.MAJORITY, servers, Map.of()));

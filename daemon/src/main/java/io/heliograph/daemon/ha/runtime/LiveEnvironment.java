@@ -46,8 +46,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Performs the controller's effects on real servers, the Raft log and the other nodes.
  *
- * <p>Threads: effects arrive on the {@link EventLoop}, and never block it. Probes, queries and commits hold no thread while they wait.
- * Statements run on bounded pools, which are empty when idle.
+ * <p>Threads: effects arrive on the {@link EventLoop}, and never block it. Probes, queries and commits hold no thread
+ * while they wait. Statements run on bounded pools, which are empty when idle.
  */
 final class LiveEnvironment implements AutoCloseable {
 
@@ -154,8 +154,7 @@ final class LiveEnvironment implements AutoCloseable {
 
     private boolean isManaged(HostPort server) {
         return state.get().clusters().toReconcile().stream()
-                .anyMatch(
-                        cluster -> cluster.monitoring().orElseThrow().servers().contains(server));
+                .anyMatch(cluster -> cluster.servers().contains(server));
     }
 
     private long leaderTerm() {
@@ -307,7 +306,9 @@ final class LiveEnvironment implements AutoCloseable {
                 .thenApply(outcome -> outcome instanceof WriteOutcome.Committed done && done.changed());
     }
 
-    /** Does not wait for a node that did not respond last time, because a node that is down must not delay a decision. */
+    /**
+     * Does not wait for a node that did not respond last time, because a node that is down must not delay a decision.
+     */
     private CompletableFuture<List<Report>> reportsOfVoters(Set<String> aliases) {
         Moment sent = EventLoop.moment();
         return reportQuery.broadcastToResponsive(aliases, REPORT_TIMEOUT).thenApply(answers -> {
@@ -338,7 +339,10 @@ final class LiveEnvironment implements AutoCloseable {
                 .orElse(""));
     }
 
-    /** Each node fences its own data centre: the master, if the node reaches it, and the master's keys in the node's stores. */
+    /**
+     * Each node fences its own data centre: the master, if the node reaches it, and the master's keys in the node's
+     * stores.
+     */
     private String fenceLocally(Query.Fence fence) {
         String self = log.status().self();
         String pending = loop.ask(fence);

@@ -25,13 +25,13 @@ import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
-import io.heliograph.daemon.ha.rules.Candidates;
-import io.heliograph.daemon.ha.rules.Candidates.Candidate;
-import io.heliograph.daemon.ha.rules.Preflight;
-import io.heliograph.daemon.ha.rules.RebuildCheck;
-import io.heliograph.daemon.ha.rules.Replicas;
-import io.heliograph.daemon.ha.rules.Request;
-import io.heliograph.daemon.ha.rules.SetupCheck;
+import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.plan.Candidates.Candidate;
+import io.heliograph.daemon.ha.plan.Request;
+import io.heliograph.daemon.ha.rebuild.RebuildCheck;
+import io.heliograph.daemon.ha.reparent.Preflight;
+import io.heliograph.daemon.ha.roles.SetupCheck;
+import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
@@ -57,8 +57,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Preflight checks for a switchover, a manual failover, a rebuild, and enabling automatic failover. They change no server's role or data, but can open
- * a temporary replication channel on the master, and write one no-op transaction there.
+ * Preflight checks for a switchover, a manual failover, a rebuild, and enabling automatic failover. They change no
+ * server's role or data, but can open a temporary replication channel on the master, and write one no-op transaction
+ * there.
  *
  * <p><b>Threads:</b> any; every method blocks for up to several seconds while it queries the servers.
  */
@@ -77,7 +78,10 @@ public final class ReparentPlanner {
     /** For the leader to set the servers up, and for the periodic probes to see that. */
     private static final Duration SETUP_TIMEOUT = Duration.ofSeconds(20);
 
-    /** A wall-clock time at which no server is in maintenance. Settings are checked as of then, because they stay when a maintenance ends. */
+    /**
+     * A wall-clock time at which no server is in maintenance. Settings are checked as of then, because they stay when a
+     * maintenance ends.
+     */
     private static final long AFTER_ALL_MAINTENANCE = Long.MAX_VALUE;
 
     private final @Nullable DatabaseProbe probe;
@@ -113,11 +117,7 @@ public final class ReparentPlanner {
     }
 
     private PreflightServers connect(RegisteredCluster cluster, boolean readsPrerequisites) {
-        return new PreflightServers(
-                cluster.monitoring().orElseThrow().servers(),
-                server -> admin(cluster, server),
-                readsPrerequisites,
-                threads);
+        return new PreflightServers(cluster.servers(), server -> admin(cluster, server), readsPrerequisites, threads);
     }
 
     private MySqlInspector admin(RegisteredCluster cluster, HostPort server) {
@@ -128,12 +128,12 @@ public final class ReparentPlanner {
      * The result of the checks.
      *
      * @param reparent the operation to begin; null if there is no candidate
-     * @param candidate the replica that it is expected to promote; a failover without a named one chooses again after the replicas have
-     *     stopped receiving
+     * @param candidate the replica that it is expected to promote; a failover without a named one chooses again after
+     *     the replicas have stopped receiving
      * @param revision the cluster's revision that was checked; the operation begins only if it is still current
      * @param blockers empty if the operation can begin
-     * @param lostTransactions for a failover, how many transactions this node saw on the master or a replica that the candidate has not
-     *     received. The failover may still fetch some of them from another replica
+     * @param lostTransactions for a failover, how many transactions this node saw on the master or a replica that the
+     *     candidate has not received. The failover may still fetch some of them from another replica
      * @param warnings the {@link Preflight#warnings}, and one for each replica that could not be checked
      */
     public record Plan(
@@ -156,14 +156,16 @@ public final class ReparentPlanner {
     }
 
     /**
-     * Checks a switchover or manual failover. A failed query is reported as a blocker, not thrown. Retries for a few seconds while the
-     * previous reparent is still repointing servers.
+     * Checks a switchover or manual failover. A failed query is reported as a blocker, not thrown. Retries for a few
+     * seconds while the previous reparent is still repointing servers.
      */
     public Plan plan(RegisteredCluster cluster, Request request) {
         return plan(cluster, request, Set.of());
     }
 
-    /** @param allowedUsers database users that can write despite {@code read_only}, but, on the operator's word, do not */
+    /**
+     * @param allowedUsers database users that can write despite {@code read_only}, but, on the operator's word, do not
+     */
     public Plan plan(RegisteredCluster cluster, Request request, Set<String> allowedUsers) {
         RegisteredCluster now = cluster;
         Plan plan = check(now, request, allowedUsers);
@@ -215,7 +217,8 @@ public final class ReparentPlanner {
     }
 
     /**
-     * Reads the servers of a monitored cluster for {@code heliograph rejoin}. A failed query is part of the view, and is not thrown.
+     * Reads the servers of a monitored cluster for {@code heliograph rejoin}. A failed query is part of the view, and
+     * is not thrown.
      *
      * @return empty unless the cluster is MySQL or MariaDB, and this node has its admin and replication logins
      */
@@ -260,7 +263,10 @@ public final class ReparentPlanner {
                 null);
     }
 
-    /** No option overrides this: the role {@code write} can publish any address, and a hook would get it as the server to power off. */
+    /**
+     * No option overrides this: the role {@code write} can publish any address, and a hook would get it as the server
+     * to power off.
+     */
     private static String unmonitoredMaster(RegisteredCluster cluster) {
         HostPort master = cluster.master().address();
         return "the published master " + master
@@ -275,11 +281,13 @@ public final class ReparentPlanner {
     }
 
     /**
-     * Checks the requirements of automatic failover, and commits the settings if they are met. Then waits, for at most 20 s, until the leader
-     * has set the servers up. The outcome lists what has changed on them, and warns of what has not.
+     * Checks the requirements of automatic failover, and commits the settings if they are met. Then waits, for at most
+     * 20 s, until the leader has set the servers up. The outcome lists what has changed on them, and warns of what has
+     * not.
      *
      * @param cluster as it is now; may be unmonitored
-     * @param next the requested settings, for MySQL or MariaDB; the servers determine their {@link FailoverPolicy#semiSync}
+     * @param next the requested settings, for MySQL or MariaDB; the servers determine their
+     *     {@link FailoverPolicy#semiSync}
      * @param isForced whether to override ignorable blockers
      * @param problems receives each unmet requirement, one line each
      * @return {@link WriteOutcome.Refused} if there are problems
@@ -331,7 +339,10 @@ public final class ReparentPlanner {
                 .withPolicy(FailoverPolicy.manual(next.policy().noPromote()));
     }
 
-    /** Adds each problem that the setup cannot resolve. Returns null unless the master is writable, and is not being demoted. */
+    /**
+     * Adds each problem that the setup cannot resolve. Returns null unless the master is writable, and is not being
+     * demoted.
+     */
     private @Nullable SetupCheck checkFailover(
             RegisteredCluster cluster,
             RegisteredCluster planned,
@@ -510,10 +521,11 @@ public final class ReparentPlanner {
     }
 
     /**
-     * Tests, while the master is still writable, that the candidate applies its transactions, and that the master could replicate from
-     * the candidate afterwards.
+     * Tests, while the master is still writable, that the candidate applies its transactions, and that the master could
+     * replicate from the candidate afterwards.
      *
-     * @param mustCatchUp true for a switchover, where applications would wait for the candidate's backlog; otherwise progress is enough
+     * @param mustCatchUp true for a switchover, where applications would wait for the candidate's backlog; otherwise
+     *     progress is enough
      * @return the first test that fails
      */
     private Optional<Blocker> testReplication(PreflightServers servers, HostPort from, HostPort to, boolean mustCatchUp)
@@ -622,7 +634,7 @@ public final class ReparentPlanner {
     private HostPort resolve(RegisteredCluster cluster, HostPort named) {
         long end = System.nanoTime() + LOOKUP_TIMEOUT.toNanos();
         HostPort known = controller.canonical(cluster.alias(), named);
-        while (!cluster.monitoring().orElseThrow().servers().contains(known) && System.nanoTime() < end) {
+        while (!cluster.servers().contains(known) && System.nanoTime() < end) {
             pause(LOOKUP_TIMEOUT.dividedBy(20));
             known = controller.canonical(cluster.alias(), named);
         }

@@ -6,7 +6,7 @@ import io.heliograph.daemon.db.ServerStatus.Source;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.DatabaseProbe.Replicas;
 import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.rules.ServerNames;
+import io.heliograph.daemon.ha.topology.ServerNames;
 import io.heliograph.net.HostLocal;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
-import io.heliograph.daemon.ha.rules.Request;
+import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.ReparentPlanner;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -37,8 +37,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Paths of the orchestrator-compatible API about clusters, masters and recoveries. The replicas of a cluster are known only if
- * this node monitors its servers.
+ * Paths of the orchestrator-compatible API about clusters, masters and recoveries. The replicas of a cluster are known
+ * only if this node monitors its servers.
  */
 public record OrchestratorClustersApi(
         LocalNode node, WriteService writes, WriteHandler handler, LiveController controller) {
@@ -247,7 +247,10 @@ public record OrchestratorClustersApi(
         return written(outcome, hint, "Cluster forgotten: " + hint);
     }
 
-    /** Runs a switchover. Without {@code -auto}, orchestrator does not start replication on the old master; here, it always replicates. */
+    /**
+     * Runs a switchover. Without {@code -auto}, orchestrator does not start replication on the old master; here, it
+     * always replicates.
+     */
     private ApiResponse takeOver(ApiRequest request) {
         String hint = request.path("hint").isEmpty()
                 ? request.path("host") + ":" + request.path("port")

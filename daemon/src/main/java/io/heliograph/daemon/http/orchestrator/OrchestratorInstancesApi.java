@@ -8,8 +8,8 @@ import io.heliograph.daemon.db.ServerStatus.Source;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.rules.Candidates;
-import io.heliograph.daemon.ha.rules.Candidates.Candidate;
+import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.plan.Candidates.Candidate;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
@@ -31,8 +31,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The database servers under {@code /api}, for monitoring tools and scripts written for orchestrator. Each node responds from its
- * own probes.
+ * The database servers under {@code /api}, for monitoring tools and scripts written for orchestrator. Each node
+ * responds from its own probes.
  */
 public record OrchestratorInstancesApi(LocalNode node, LiveController controller) {
 

@@ -8,9 +8,9 @@ import io.heliograph.command.Reparent;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.rules.Durability;
-import io.heliograph.daemon.ha.rules.Replicas;
 import io.heliograph.daemon.ha.runtime.LiveController;
+import io.heliograph.daemon.ha.topology.Durability;
+import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -32,11 +32,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** {@code POST /v1/clusters/{alias}/abort}: ends a switchover, failover or rebuild, and reports the state in which that leaves the servers. */
+/**
+ * {@code POST /v1/clusters/{alias}/abort}: ends a switchover, failover or rebuild, and reports the state in which that
+ * leaves the servers.
+ */
 public record AbortApi(
         LocalNode node, LiveController controller, WriteService service, WriteHandler writes, DryRuns dryRuns) {
 
-    /** For this long after a reparent, an abort that names no server may be meant for that reparent, and have come too late. */
+    /**
+     * For this long after a reparent, an abort that names no server may be meant for that reparent, and have come too
+     * late.
+     */
     private static final Duration AMBIGUOUS_PERIOD = Duration.ofMinutes(5);
 
     public void addTo(Router router) {

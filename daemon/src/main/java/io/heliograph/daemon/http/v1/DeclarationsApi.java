@@ -7,9 +7,9 @@ import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.rules.ServerNames;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
+import io.heliograph.daemon.ha.topology.ServerNames;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -36,8 +36,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The nodes' part of {@code heliograph apply} and {@code cluster export}: reads and replaces the {@link Declaration} of clusters. A
- * declaration names no master, and is committed by the compare-and-set of {@link SettingsApi}, so it cannot undo a concurrent change.
+ * The nodes' part of {@code heliograph apply} and {@code cluster export}: reads and replaces the {@link Declaration} of
+ * clusters. A declaration names no master, and is committed by the compare-and-set of {@link SettingsApi}, so it cannot
+ * undo a concurrent change.
  */
 public record DeclarationsApi(
         LocalNode node, LiveController controller, WriteService service, WriteHandler writes, SettingsApi settings) {
@@ -53,7 +54,10 @@ public record DeclarationsApi(
                 .addSlow("PUT", "/v1/clusters/{alias}/declaration", RouteAccess.WRITE, this::declare);
     }
 
-    /** Catches up, because the client compares its file with the response. Unlike {@code consistent=true}, that appends nothing. */
+    /**
+     * Catches up, because the client compares its file with the response. Unlike {@code consistent=true}, that appends
+     * nothing.
+     */
     private ApiResponse list(ApiRequest request) {
         if (!node.tryCatchUp()) {
             return TopologyApi.notAvailable();
@@ -134,7 +138,10 @@ public record DeclarationsApi(
                                 .orElse(null))));
     }
 
-    /** Registration changes nothing if another caller has published a master since the probes; the settings then apply to that cluster. */
+    /**
+     * Registration changes nothing if another caller has published a master since the probes; the settings then apply
+     * to that cluster.
+     */
     private WriteOutcome add(
             String alias,
             HostPort master,

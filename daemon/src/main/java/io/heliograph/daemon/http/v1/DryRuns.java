@@ -31,8 +31,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The dry runs of pause, resume, maintenance, acknowledge and abort: the schema {@code DryRun}. The state machine applies the real command to
- * a copy of the cluster, and the controller assesses that copy. This class only describes the difference.
+ * The dry runs of pause, resume, maintenance, acknowledge and abort: the schema {@code DryRun}. The state machine
+ * applies the real command to a copy of the cluster, and the controller assesses that copy. This class only describes
+ * the difference.
  */
 public record DryRuns(LocalNode node, LiveController controller) {
 
@@ -55,7 +56,8 @@ public record DryRuns(LocalNode node, LiveController controller) {
     }
 
     /**
-     * Reads the field {@code dryRun}; for DELETE, whose body a proxy may drop, the query parameter. Marks a dry run for the audit log.
+     * Reads the field {@code dryRun}; for DELETE, whose body a proxy may drop, the query parameter. Marks a dry run for
+     * the audit log.
      *
      * @throws HttpProblem 400 if the value is neither true nor false
      */
@@ -99,7 +101,10 @@ public record DryRuns(LocalNode node, LiveController controller) {
                 .set("readiness", ClusterJson.readiness(after, forecast.readiness())));
     }
 
-    /** As {@link #ofCluster}, for the pause of all clusters. Assesses only clusters in which a failover runs or may be due. */
+    /**
+     * As {@link #ofCluster}, for the pause of all clusters. Assesses only clusters in which a failover runs or may be
+     * due.
+     */
     ApiResponse ofGroup(Command command) {
         node.catchUp();
         DryRun run = StateMachine.dryRun(node.state(), "", command);
@@ -202,7 +207,7 @@ public record DryRuns(LocalNode node, LiveController controller) {
         List<Effect> effects = new ArrayList<>();
         addIfChanged(effects, "The pause of " + cluster.alias(), before.pausedUntil(null), after.pausedUntil(null));
         addIfChanged(effects, "The cooldown", before.cooldownUntil(), after.cooldownUntil());
-        for (HostPort server : cluster.monitoring().orElseThrow().servers()) {
+        for (HostPort server : cluster.servers()) {
             addIfChanged(
                     effects, "The maintenance of " + server, before.pausedUntil(server), after.pausedUntil(server));
         }

@@ -1,9 +1,9 @@
 package io.heliograph.daemon.http.v1;
 
 import io.heliograph.daemon.config.Durations;
-import io.heliograph.daemon.ha.rules.FormerMasters;
-import io.heliograph.daemon.ha.rules.ReadTraffic;
 import io.heliograph.daemon.ha.runtime.LiveController;
+import io.heliograph.daemon.ha.status.ReadTraffic;
+import io.heliograph.daemon.ha.topology.FormerMasters;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -19,8 +19,8 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * Health checks and metrics of this node, and the checks for proxies whether a server is the master or a usable replica. A store that is down does
- * not make the node unhealthy.
+ * Health checks and metrics of this node, and the checks for proxies whether a server is the master or a usable
+ * replica. A store that is down does not make the node unhealthy.
  */
 public record HealthApi(LocalNode node, LiveController controller, Metrics metrics) {
 
@@ -50,7 +50,10 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
                         request -> ApiResponse.large("text/plain; version=0.0.4; charset=utf-8", metrics::scrape));
     }
 
-    /** 200 for the cluster's master, 409 for another server. A node that may be outdated responds with 503, and changes nothing. */
+    /**
+     * 200 for the cluster's master, 409 for another server. A node that may be outdated responds with 503, and changes
+     * nothing.
+     */
     private ApiResponse master(ApiRequest request) {
         HostPort asked = HttpProblem.valid("", () -> HostPort.parse(request.path("master")));
         if (!isCurrent()) {
@@ -94,7 +97,10 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
         return check(problem.isEmpty(), "replica", "no reads: " + problem);
     }
 
-    /** Whether this node's state is recent enough to name the masters. An election must not make proxies close connections. */
+    /**
+     * Whether this node's state is recent enough to name the masters. An election must not make proxies close
+     * connections.
+     */
     private boolean isCurrent() {
         Duration tolerated = node.configuration().raft().electionTimeout().multipliedBy(ELECTIONS);
         return node.delivery().isOpen() && node.log().status().lastContact().compareTo(tolerated) <= 0;

@@ -22,8 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Keeps {@code publish} from sending applications to a read-only or dead server. Every node probes the server on a new connection,
- * because the last periodic probe may predate a promotion.
+ * Keeps {@code publish} from sending applications to a read-only or dead server. Every node probes the server on a new
+ * connection, because the last periodic probe may predate a promotion.
  *
  * <p>Threads: any.
  */
@@ -34,7 +34,10 @@ public final class PublishCheck {
 
     private record Target(String alias, HostPort server) {}
 
-    /** @param master the address to publish; for a monitored server, the listed one, since any other name would count as unmonitored */
+    /**
+     * @param master the address to publish; for a monitored server, the listed one, since any other name would count as
+     *     unmonitored
+     */
     record Approval(HostPort master, List<String> warnings) {}
 
     private enum Finding {
@@ -59,8 +62,8 @@ public final class PublishCheck {
     }
 
     /**
-     * Catches up with the leader where an outdated state would let an unlisted address pass {@link #check}: the node would not find the
-     * cluster, or would probe a former master. Other calls save the round trip.
+     * Catches up with the leader where an outdated state would let an unlisted address pass {@link #check}: the node
+     * would not find the cluster, or would probe a former master. Other calls save the round trip.
      *
      * @param given the cluster's alias, or its master's address
      * @return the failure if no leader responds
@@ -75,10 +78,11 @@ public final class PublishCheck {
     }
 
     /**
-     * Blocks for a few seconds at most. A server that is not monitored is not probed: the nodes log in only where an administrator has
-     * named the server.
-     * @throws HttpProblem 409 if the server is read-only, out of service or a replaced master, if a majority of the voters cannot reach it, or if it is not
-     *     monitored while the published master accepts writes (any monitored server, if that master is not monitored either)
+     * Blocks for a few seconds at most. A server that is not monitored is not probed: the nodes log in only where an
+     * administrator has named the server.
+     * @throws HttpProblem 409 if the server is read-only, out of service or a replaced master, if a majority of the
+     *     voters cannot reach it, or if it is not monitored while the published master accepts writes (any monitored
+     *     server, if that master is not monitored either)
      */
     Approval check(String alias, HostPort master) {
         HostPort server = monitoring(alias)
@@ -94,7 +98,7 @@ public final class PublishCheck {
         }
         if (server == null) {
             HostPort current = cluster.master().address();
-            List<HostPort> listed = cluster.monitoring().orElseThrow().servers();
+            List<HostPort> listed = cluster.servers();
             Optional<HostPort> writable = master.equals(current)
                     ? Optional.empty()
                     : findWritable(alias, listed.contains(current) ? List.of(current) : listed);
@@ -161,7 +165,10 @@ public final class PublishCheck {
                 .orElse(CompletableFuture.completedFuture(Finding.UNKNOWN));
     }
 
-    /** The timeout starts first: a node's first connection can take a while to set up, and the query must not expire before it. */
+    /**
+     * The timeout starts first: a node's first connection can take a while to set up, and the query must not expire
+     * before it.
+     */
     private CompletableFuture<Finding> probe(Monitoring.Kind kind, HostPort server) {
         CompletableFuture<Finding> timeout = new CompletableFuture<Finding>()
                 .completeOnTimeout(Finding.UNREACHABLE, PROBE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);

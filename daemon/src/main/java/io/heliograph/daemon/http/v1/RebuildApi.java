@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Rebuild;
 import io.heliograph.daemon.db.Schemas;
 import io.heliograph.daemon.ha.model.Blocker;
-import io.heliograph.daemon.ha.rules.RebuildCheck;
+import io.heliograph.daemon.ha.rebuild.RebuildCheck;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
@@ -23,8 +23,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * {@code POST /v1/clusters/{alias}/rebuild}: begins to replace the data of a server. That can take hours, so the response does not wait: the
- * client follows {@code rebuilds} in the cluster.
+ * {@code POST /v1/clusters/{alias}/rebuild}: begins to replace the data of a server. That can take hours, so the
+ * response does not wait: the client follows {@code rebuilds} in the cluster.
  */
 public record RebuildApi(LocalNode node, LiveController controller, WriteService service, WriteHandler writes) {
 

@@ -6,7 +6,7 @@ import io.heliograph.command.RoleState.Flag;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.rules.RejoinCheck;
+import io.heliograph.daemon.ha.roles.RejoinCheck;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
@@ -26,7 +26,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** {@code POST /v1/clusters/{alias}/rejoin}: asks the leader to attach a server to the master, and waits for the result. */
+/**
+ * {@code POST /v1/clusters/{alias}/rejoin}: asks the leader to attach a server to the master, and waits for the result.
+ */
 public record RejoinApi(LocalNode node, LiveController controller, WriteService service, WriteHandler writes) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(15);

@@ -6,7 +6,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
-import io.heliograph.daemon.ha.rules.Request;
+import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.runtime.ReparentPlanner.Plan;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
@@ -31,7 +31,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** {@code POST /v1/clusters/{alias}/switchover} and {@code …/failover}: promotes a replica on the operator's request. */
+/**
+ * {@code POST /v1/clusters/{alias}/switchover} and {@code …/failover}: promotes a replica on the operator's request.
+ */
 public record ReparentApi(LocalNode node, WriteService service, WriteHandler writes, ClusterJson clusters) {
 
     /** The blockers that {@code ignore} may name. A switchover never loses data. */

@@ -11,11 +11,11 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.rules.Candidates;
-import io.heliograph.daemon.ha.rules.Candidates.Candidate;
-import io.heliograph.daemon.ha.rules.ErrantTransactions;
+import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.plan.Candidates.Candidate;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
+import io.heliograph.daemon.ha.topology.ErrantTransactions;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -42,7 +42,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The servers of monitored clusters: shows the nodes' probe results, discovers servers, and verifies promotions by other tools. */
+/**
+ * The servers of monitored clusters: shows the nodes' probe results, discovers servers, and verifies promotions by
+ * other tools.
+ */
 public record TopologyApi(LocalNode node, LiveController controller, WriteService service, WriteHandler writes) {
 
     /** A hook gets its response this long before its report expires, so that the condition still refers to it. */

@@ -20,7 +20,7 @@ import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.model.TestServers;
-import io.heliograph.daemon.ha.rules.Membership;
+import io.heliograph.daemon.ha.topology.Membership;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
@@ -694,7 +694,7 @@ class MonitorTest {
         HostPort other = HostPort.parse("db4:3306");
         node.publish("orders", other);
         rounds(4);
-        assertThat(node.cluster("orders").monitoring().orElseThrow().servers()).containsExactly(DB1, DB2, DB3);
+        assertThat(node.cluster("orders").servers()).containsExactly(DB1, DB2, DB3);
         ClusterStatus status = status();
         assertThat(status.condition()).isEqualTo(Condition.MASTER_UNMONITORED);
         assertThat(status.command()).doesNotContain("db4");

@@ -15,7 +15,7 @@ import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
-import io.heliograph.daemon.ha.rules.Request;
+import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.runtime.ReparentPlanner.Plan;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.masters.WriteOutcome;
@@ -42,7 +42,9 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The preflight checks against a fake master and two replicas, and whether the controller carries out what they allow. */
+/**
+ * The preflight checks against a fake master and two replicas, and whether the controller carries out what they allow.
+ */
 @Execution(ExecutionMode.CONCURRENT)
 class ReparentPlannerTest {
 
@@ -409,7 +411,10 @@ class ReparentPlannerTest {
         return cluster().policy();
     }
 
-    /** Leaves the servers with both plugins and their default settings. Returns the statements that change them from now on. */
+    /**
+     * Leaves the servers with both plugins and their default settings. Returns the statements that change them from now
+     * on.
+     */
     private List<String> replicateAsynchronously() {
         List<String> statements = new CopyOnWriteArrayList<>();
         Pattern change = Pattern.compile("(set global|stop|start|change) (?!.*'heliograph').*");

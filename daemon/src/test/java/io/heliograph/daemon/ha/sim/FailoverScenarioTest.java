@@ -10,7 +10,7 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
-import io.heliograph.daemon.ha.rules.Attempt;
+import io.heliograph.daemon.ha.reparent.Attempt;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -237,7 +237,10 @@ class FailoverScenarioTest extends Scenario {
         expectFailover();
     }
 
-    /** The partition ends just after the failover has begun, so that only the stopped receivers keep the old master from committing. */
+    /**
+     * The partition ends just after the failover has begun, so that only the stopped receivers keep the old master from
+     * committing.
+     */
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
     void when_the_replicas_reach_the_old_master_again_during_the_failover_then_it_acknowledges_nothing(String version) {

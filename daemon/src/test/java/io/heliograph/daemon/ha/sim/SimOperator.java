@@ -17,12 +17,12 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
-import io.heliograph.daemon.ha.rules.Preflight;
-import io.heliograph.daemon.ha.rules.RebuildCheck;
-import io.heliograph.daemon.ha.rules.RejoinCheck;
-import io.heliograph.daemon.ha.rules.Replicas;
-import io.heliograph.daemon.ha.rules.Request;
-import io.heliograph.daemon.ha.rules.SetupCheck;
+import io.heliograph.daemon.ha.plan.Request;
+import io.heliograph.daemon.ha.rebuild.RebuildCheck;
+import io.heliograph.daemon.ha.reparent.Preflight;
+import io.heliograph.daemon.ha.roles.RejoinCheck;
+import io.heliograph.daemon.ha.roles.SetupCheck;
+import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -48,7 +48,10 @@ final class SimOperator {
     private static final String DISCARD = " --discard-errant";
     private static final Pattern MYSQL = Pattern.compile("mysql -h (\\S+) -P (\\d+) -e '(.*)'");
 
-    /** The status does not offer these as its command, because the operator is to check the server's data first, or to accept a loss. */
+    /**
+     * The status does not offer these as its command, because the operator is to check the server's data first, or to
+     * accept a loss.
+     */
     private static final Pattern IN_MESSAGE = Pattern.compile(
             "heliograph acknowledge orders --server \\S+|(?<=instead, run )heliograph failover orders .*--force"
                     + "|(?<=accept an unknown loss with )mysql [^']*'[^']*'");
@@ -158,8 +161,6 @@ final class SimOperator {
     private Map<HostPort, Outcome<ServerStatus>> probeAll() {
         Map<HostPort, Outcome<ServerStatus>> outcomes = new LinkedHashMap<>();
         sim.cluster()
-                .monitoring()
-                .orElseThrow()
                 .servers()
                 .forEach(address -> outcomes.put(address, probe(sim.leader(), sim.servers.get(address))));
         return outcomes;
@@ -231,7 +232,9 @@ final class SimOperator {
                 .anyMatch(this::follow);
     }
 
-    /** Runs the command of a condition, or else the one in its message. If that is refused, does what the refusal says. */
+    /**
+     * Runs the command of a condition, or else the one in its message. If that is refused, does what the refusal says.
+     */
     private boolean follow(ActiveCondition condition) {
         if (condition.kind() == Condition.UNCONFIRMED_MASTER) {
             return confirmMaster();
@@ -508,7 +511,10 @@ final class SimOperator {
                 || (sim.setup.canRebuild && server.transactions().isEmpty() && !server.isRunning());
     }
 
-    /** Discards errant transactions only after the product has said that it cannot save them. Returns false if the operator must copy the data. */
+    /**
+     * Discards errant transactions only after the product has said that it cannot save them. Returns false if the
+     * operator must copy the data.
+     */
     private boolean startRebuild(SimServer server) {
         // after writes under a duplicate id, a replica can have the master's GTIDs and other data
         boolean areReplicasDoubtful = sim.safety.hasReusedGtids()
@@ -521,7 +527,10 @@ final class SimOperator {
                         && run(command + DISCARD));
     }
 
-    /** Waits for a rebuild. Aborts it only if the status says that it is blocked, and the cause is a fault or the lack of a donor. */
+    /**
+     * Waits for a rebuild. Aborts it only if the status says that it is blocked, and the cause is a fault or the lack
+     * of a donor.
+     */
     private boolean superviseRebuild(SimServer server) {
         if (!sim.runUntil(
                         () -> sim.cluster()

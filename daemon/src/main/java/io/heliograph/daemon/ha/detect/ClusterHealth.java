@@ -1,0 +1,137 @@
+package io.heliograph.daemon.ha.detect;
+
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.detect.PromotionDetector.Verdict;
+import io.heliograph.daemon.ha.explain.ServerClauses;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.ProbeResult.State;
+import io.heliograph.daemon.ha.topology.Membership;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.net.HostPort;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Diagnoses a cluster whose published master stays: the one {@link Condition} that matters most for the master and its
+ * rivals.
+ */
+public final class ClusterHealth {
+
+    private final Membership members;
+    private final HostPort published;
+    private final ClusterView view;
+    private final ProbeResult master;
+    private final Function<HostPort, @Nullable Verdict> rejection;
+
+    /** @param rejection why a server could not be the new master even if a hook reported it; null if it could */
+    public ClusterHealth(Membership members, Function<HostPort, @Nullable Verdict> rejection) {
+        this.members = members;
+        this.published = members.published;
+        this.view = members.view;
+        this.master = members.master;
+        this.rejection = rejection;
+    }
+
+    /** Returns a verdict without a new master. */
+    Verdict diagnose() {
+        if (!members.isSameServer) {
+            return Verdict.keep(
+                    master.server().isSameServerAs(master.history().written())
+                            ? Condition.MISSING_TRANSACTIONS
+                            : Condition.IDENTITY_CHANGED);
+        }
+        Set<HostPort> writable = members.others(server -> view.get(server).writable());
+        List<HostPort> rivals = writable.stream()
+                .filter(server -> !members.isBelowMaster(server))
+                // those that have the data first
+                .sorted(Comparator.comparing((HostPort server) -> rejection.apply(server) != null)
+                        .thenComparing(HostPort::toString))
+                .toList();
+        return members.isWritable
+                ? conditionWithWritableMaster(writable, rivals)
+                : conditionWithoutWritableMaster(rivals);
+    }
+
+    /**
+     * @param writable the other writable servers
+     * @param rivals those of them that do not replicate from the master
+     */
+    private Verdict conditionWithWritableMaster(Set<HostPort> writable, List<HostPort> rivals) {
+        ServerStatus status = master.server();
+        if (status.blockedWrites() != null) {
+            return about(Condition.WRITES_BLOCKED, published, ServerClauses.writesBlocked(status.blockedWrites()));
+        }
+        Optional<Verdict> second = Stream.concat(rivals.stream(), writable.stream())
+                .flatMap(server -> ofOtherWritable(server, published, view).stream())
+                .min(Comparator.comparing(verdict -> verdict.condition() != Condition.ERRANT_TRANSACTIONS));
+        if (second.isPresent()) {
+            return second.get();
+        }
+        if (!view.hasRunningReplica(published)) {
+            return Verdict.keep(Condition.NO_REPLICA);
+        }
+        boolean hasFailedProbe = members.anyOther(server -> view.get(server).state() == State.FAILED);
+        return Verdict.keep(hasFailedProbe ? Condition.REPLICA_PROBE_FAILED : Condition.NONE);
+    }
+
+    /** The condition of a server that accepts writes although it is not the published master; empty for any other. */
+    public static Optional<Verdict> ofOtherWritable(HostPort server, HostPort published, ClusterView view) {
+        ProbeResult probe = view.get(server);
+        boolean isAwaitingMaster = !view.isReachable(published)
+                && probe.server().isReplicating()
+                && Replicas.isDownstreamOf(server, published, view);
+        if (server.equals(published) || !probe.writable()) {
+            return Optional.empty();
+        } else if (view.rootOf(server, published).equals(published) || isAwaitingMaster) {
+            return Optional.of(about(Condition.WRITABLE_REPLICA, server, ServerClauses.WRITABLE_REPLICA));
+        }
+        return Optional.of(
+                probe.server()
+                                .executed()
+                                .isUnrelatedTo(view.get(published).server().executed())
+                        ? about(Condition.ERRANT_TRANSACTIONS, server, ServerClauses.WRITABLE_WITH_UNRELATED_DATA)
+                        : about(Condition.SPLIT_BRAIN, server, ServerClauses.splitBrain(published)));
+    }
+
+    private Verdict conditionWithoutWritableMaster(List<HostPort> rivals) {
+        if (!view.servers().containsKey(published) && !view.aliases().containsKey(published)) {
+            return about(Condition.MASTER_UNMONITORED, published, ServerClauses.PUBLISHED_BUT_UNMONITORED);
+        }
+        if (!members.isDead && !master.isReachable()) {
+            return new Verdict(
+                    null,
+                    master.isDown() ? Condition.UNREACHABLE_MASTER : Condition.MASTER_PROBE_FAILED,
+                    master.note().isEmpty() ? "" : published + ": " + master.note());
+        }
+        if (!rivals.isEmpty()) {
+            HostPort rival = rivals.get(0);
+            Verdict rejected = rejection.apply(rival);
+            return rejected == null
+                    ? about(Condition.UNCONFIRMED_PROMOTION, rival, ServerClauses.UNCONFIRMED_PROMOTION)
+                    : about(Condition.STALE_WRITABLE_SERVER, rival, ServerClauses.staleWritable(rejected.detail()));
+        }
+        HostPort source = master.receiving() ? master.source() : null;
+        boolean isStandby = source != null && !view.servers().containsKey(source);
+        if (source != null
+                && isStandby
+                && members.anyOther(server -> view.get(server).receiving()
+                        && source.equals(view.get(server).source()))) {
+            return about(Condition.MASTER_READ_ONLY, source, ServerClauses.UNMONITORED_NEW_MASTER);
+        }
+        return Verdict.keep(
+                members.isDead
+                        ? Condition.DEAD_MASTER
+                        : isStandby ? Condition.STANDBY_CLUSTER : Condition.MASTER_READ_ONLY);
+    }
+
+    private static Verdict about(Condition condition, HostPort server, String text) {
+        return new Verdict(null, condition, server + " " + text, server);
+    }
+}

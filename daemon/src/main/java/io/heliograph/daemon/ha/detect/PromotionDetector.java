@@ -1,0 +1,429 @@
+package io.heliograph.daemon.ha.detect;
+
+import io.heliograph.daemon.db.Flavor;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.ServerClauses;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.ServerHistory;
+import io.heliograph.daemon.ha.topology.Evidence;
+import io.heliograph.daemon.ha.topology.Membership;
+import io.heliograph.fsm.MasterChange;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Detects a promotion that Heliograph did not perform. <b>The published master stays until the members of its
+ * replication topology show another master, after it was last seen writable.</b> If the evidence is ambiguous, the
+ * result is only a {@link Condition}. {@code docs/reference/topology.md} has the decision table.
+ *
+ * <p>Each member (see {@link Membership}) points to a master: its replication source, or itself once it has been
+ * promoted. {@link Evidence} lists what is sufficient. If the master stays, {@link ClusterHealth} gives the condition.
+ *
+ * <p>All times are ages in milliseconds: the smaller of two is the more recent event.
+ */
+public final class PromotionDetector {
+
+    /** Tolerance between events on different replicas, which are probed and repointed at different times. */
+    private static final long REPLICA_SKEW_MILLIS = 10_000;
+
+    /**
+     * @param masterOrNull the new master; null to keep the published one
+     * @param detail replaces the condition's description; may be empty
+     * @param server the server that the condition is about; null for the master
+     */
+    public record Verdict(
+            @Nullable HostPort masterOrNull, Condition condition, String detail, @Nullable HostPort server) {
+
+        public Verdict(@Nullable HostPort masterOrNull, Condition condition, String detail) {
+            this(masterOrNull, condition, detail, null);
+        }
+
+        public Verdict(@Nullable HostPort masterOrNull, Condition condition) {
+            this(masterOrNull, condition, "");
+        }
+
+        public static Verdict keep(Condition condition) {
+            return new Verdict(null, condition);
+        }
+
+        /** The detail, or else the condition's description. */
+        public String description() {
+            return detail.isEmpty() ? condition.description() : detail;
+        }
+
+        public Optional<HostPort> newMaster() {
+            return Optional.ofNullable(masterOrNull);
+        }
+    }
+
+    /** Why a writable server is the new master, the strongest first. */
+    private enum Evidence {
+        /** A hook reported its promotion, and it has the master's data. */
+        REPORTED_BY_HOOK,
+        /** The old master replicates from it. */
+        OLD_MASTER_REPOINTED,
+        /** Replicas were repointed to it: at least one if the old master is dead, otherwise all. */
+        REPLICAS_REPOINTED,
+        /** It was promoted after the old master had died, and no member points to another master. */
+        PROMOTED_AFTER_DEATH
+    }
+
+    private final Membership members;
+    private final HostPort published;
+    private final ClusterView view;
+    private final ProbeResult master;
+    /** Time since the master was last seen writable. */
+    private final long lastWritableMillis;
+
+    private PromotionDetector(Membership members) {
+        this.members = members;
+        this.published = members.published;
+        this.view = members.view;
+        this.master = members.master;
+        this.lastWritableMillis = members.lastWritableMillis;
+    }
+
+    /**
+     * @param known see {@link Membership#nextKnown}
+     * @param reported servers that hooks have reported as promoted
+     */
+    public static Verdict decide(
+            HostPort published, Map<HostPort, ServerStatus> known, Set<HostPort> reported, ClusterView view) {
+        return new PromotionDetector(new Membership(published, known, view)).decide(reported);
+    }
+
+    /**
+     * Finds a previously published address that leads to the current master again, as a virtual IP does some seconds
+     * after a promotion. It is published again because applications may be unable to reach the server's own address.
+     *
+     * @param replaced addresses that were replaced by detected promotions
+     */
+    static Optional<HostPort> returned(Collection<HostPort> replaced, HostPort published, ClusterView view) {
+        return replaced.stream()
+                .filter(before -> view.get(published).isReachable()
+                        && published.equals(view.aliases().get(before)))
+                .findFirst();
+    }
+
+    /**
+     * As {@link #returned(Collection, HostPort, ClusterView)}. Searches the history only if a server has two addresses.
+     */
+    public static Optional<HostPort> returned(ReplicatedState state, RegisteredCluster cluster, ClusterView view) {
+        return view.aliases().isEmpty()
+                ? Optional.empty()
+                : returned(replaced(state, cluster.alias()), cluster.master().address(), view);
+    }
+
+    /**
+     * The addresses that detected promotions have replaced, newest first, since any other change or the return to one
+     * of them.
+     */
+    public static List<HostPort> replaced(ReplicatedState state, String alias) {
+        List<HostPort> replaced = new ArrayList<>();
+        for (MasterChange change : state.history().of(alias)) {
+            if (change.kind() == MasterChange.Kind.DETECTED && !replaced.contains(change.to())) {
+                replaced.add(0, change.from());
+            } else {
+                replaced.clear();
+            }
+        }
+        return replaced;
+    }
+
+    private Verdict decide(Set<HostPort> reported) {
+        Set<HostPort> writable = members.others(server -> view.get(server).writable());
+        for (Evidence evidence : Evidence.values()) {
+            List<HostPort> proven = writable.stream()
+                    .filter(server -> switch (evidence) {
+                        case REPORTED_BY_HOOK -> reported.contains(server) && rejection(server) == null;
+                        case OLD_MASTER_REPOINTED -> isSourceOfOldMaster(server);
+                        case REPLICAS_REPOINTED -> view.reachedByMajority().contains(server)
+                                && hasRepointedReplicas(server);
+                        case PROMOTED_AFTER_DEATH -> view.reachedByMajority().contains(server)
+                                && members.isDead
+                                && wasPromoted(server);
+                    })
+                    .toList();
+            if (proven.size() == 1) {
+                return new Verdict(proven.get(0), members.isWritable ? Condition.SPLIT_BRAIN : Condition.NONE);
+            } else if (!proven.isEmpty()) {
+                break;
+            }
+        }
+        Verdict now = new ClusterHealth(members, this::rejection).diagnose();
+        return reported.stream()
+                .filter(server -> !server.equals(published))
+                .flatMap(server -> Stream.ofNullable(rejection(server)))
+                .findFirst()
+                .map(rejection -> {
+                    String reason = ConditionText.promotionRejected(rejection.server(), rejection.detail());
+                    // advice and command are about the server of the condition
+                    return rejection.condition() == Condition.NONE
+                            ? new Verdict(null, now.condition(), reason + "; " + now.description(), now.server())
+                            : new Verdict(null, rejection.condition(), reason, rejection.server());
+                })
+                .orElse(now);
+    }
+
+    private ServerHistory history(HostPort server) {
+        return view.get(server).history();
+    }
+
+    /**
+     * The master that a member points to: the root of its sources, or itself if promoted. Null if it gives no evidence.
+     */
+    private @Nullable HostPort masterOf(HostPort server) {
+        ProbeResult probe = view.get(server);
+        if (!probe.isReachable() || !members.isMember(server)) {
+            return null;
+        }
+        if (probe.writable() && !probe.receiving()) {
+            boolean isAlwaysWritable = published.equals(probe.source()) && promotedMillis(server) > lastWritableMillis;
+            return isAlwaysWritable ? null : server;
+        }
+        HostPort root = view.rootOf(server, published);
+        return view.get(probe.source()).writable() || root.equals(server) ? probe.source() : root;
+    }
+
+    /**
+     * Whether no other member points to another master, and no other server has become writable since the master last
+     * was.
+     */
+    private boolean isUncontested(HostPort server) {
+        return !members.anyOther(other -> !other.equals(server)
+                && (masterOf(other) == null ? hasBecomeWritable(other) : !server.equals(masterOf(other))));
+    }
+
+    /**
+     * Whether a server became writable after the master last was. One that has failed since may still have taken
+     * writes.
+     */
+    private boolean hasBecomeWritable(HostPort server) {
+        ServerHistory history = history(server);
+        boolean wasWritable =
+                view.isReachable(server) ? view.get(server).writable() : history.aliveMillis() < lastWritableMillis;
+        return wasWritable && history.changedMillis() < lastWritableMillis;
+    }
+
+    private boolean hasRepointedReplicas(HostPort server) {
+        // ignore a replica that was repointed long ago, when the server was only an intermediate master
+        long changedMillis =
+                Math.min(master.history().changedMillis(), history(server).changedMillis());
+        long since = Math.min(Membership.GRACE_MILLIS, REPLICA_SKEW_MILLIS + changedMillis);
+        // beside a writable master, a server that was detached long before it got a replica is a copy
+        long notAfter = members.isWritable ? promotedMillis(server) - REPLICA_SKEW_MILLIS : 0;
+        boolean isRepointed = members.anyOther(replica -> !replica.equals(server)
+                && server.equals(masterOf(replica))
+                && history(replica).repointedMillis() >= notAfter
+                && history(replica).repointedMillis() < (members.isDead ? lastWritableMillis : since));
+        return isRepointed
+                && (members.isWritable ? server.equals(masterOf(server)) : hasData(server))
+                && (members.isDead || (isAbandonedFor(server) && isUncontested(server)));
+    }
+
+    /**
+     * Whether the reachable master replicates from the server, or has no replicas left. If it does not report a replica
+     * count (MySQL), it must have been read-only for a while.
+     */
+    private boolean isAbandonedFor(HostPort server) {
+        if (master.receiving()
+                && server.equals(master.source())
+                && view.get(server).source() == null) {
+            return true;
+        }
+        if (master.server().replicas() < 0) {
+            return master.isReachable() && !members.isWritable && lastWritableMillis >= REPLICA_SKEW_MILLIS;
+        }
+        Predicate<HostPort> isAccountedFor = member -> view.get(member).isReachable()
+                // it was already down before the promotion
+                || history(member).receivedMillis() > promotedMillis(server) + REPLICA_SKEW_MILLIS;
+        return master.server().replicas() == 0
+                && (!members.isWritable || members.known.keySet().stream().allMatch(isAccountedFor));
+    }
+
+    /** Whether a replica was promoted after the master had died, and no member points to another master. */
+    private boolean wasPromoted(HostPort server) {
+        return members.isMember(server)
+                && promotedMillis(server) < lastWritableMillis
+                && history(server).receivedMillis() <= lastWritableMillis + Membership.GRACE_MILLIS
+                && isUncontested(server);
+    }
+
+    /** Age of a promotion. For a replica that was always writable, that is when its replication source was reset. */
+    private long promotedMillis(HostPort server) {
+        ServerHistory history = history(server);
+        boolean wasDetached =
+                published.equals(history.previousSource()) || members.known.containsKey(history.previousSource());
+        return view.get(server).source() == null && wasDetached
+                ? Math.min(history.changedMillis(), history.repointedMillis())
+                : history.changedMillis();
+    }
+
+    /** Whether the old master was repointed to this server, or already replicated from it when it was promoted. */
+    private boolean isSourceOfOldMaster(HostPort server) {
+        if (!members.isSameServer
+                || members.isVirtual
+                || master.writable()
+                || master.source() == null
+                || (history(server).isReplaced() && !members.isMember(server))
+                || !view.rootOf(master.source()).equals(server)
+                || !(members.isMember(published) || hasData(server))) {
+            return false;
+        }
+        boolean isPromoted = members.isMember(server) && history(server).changedMillis() <= lastWritableMillis;
+        String idAsMaster = master.history().written().id();
+        boolean hasNewId =
+                !idAsMaster.isEmpty() && !idAsMaster.equals(master.server().id());
+        // the time of the repointing is unknown after a restart of all nodes, or a rebuild that changed the master's id
+        boolean isTimeUnknown = lastWritableMillis >= ServerHistory.NEVER || (hasNewId && members.isMember(server));
+        boolean isOnlyWritable =
+                members.others(other -> view.get(other).writable()).size() == 1;
+        return (lastWritableMillis < ServerHistory.NEVER
+                        && (master.history().repointedMillis() < lastWritableMillis
+                                || (master.receiving() && isPromoted)))
+                || (isTimeUnknown && master.receiving() && isOnlyWritable);
+    }
+
+    /** Whether a server has the published master's data, as shown by its membership or its GTID set. */
+    private boolean hasData(HostPort server) {
+        return members.isMember(server)
+                || required(server).stream().anyMatch(each -> hasReplicated(view.get(server), each));
+    }
+
+    /**
+     * The last position of each replica that replicated until the end, or else of the master. A new master must contain
+     * one of them.
+     */
+    private List<GtidSet> required(HostPort server) {
+        Set<HostPort> replicas = members.others(each -> !each.equals(server) && members.known.containsKey(each));
+        long healthy = replicas.stream()
+                .mapToLong(each -> history(each).receivedMillis())
+                .min()
+                .orElse(ServerHistory.NEVER);
+        List<GtidSet> last = replicas.stream()
+                .filter(each -> history(each).receivedMillis() <= healthy + REPLICA_SKEW_MILLIS)
+                .map(each -> server.equals(masterOf(each))
+                        ? beforeRepointing(each, server)
+                        : last(each, history(each).received()).position())
+                .toList();
+        return last.isEmpty()
+                ? List.of(last(published, master.history().written()).position())
+                : last;
+    }
+
+    /**
+     * The recorded position of a replica, without what it has received from its new source. A source refuses a replica
+     * that is ahead of it, except on MySQL.
+     */
+    private GtidSet beforeRepointing(HostPort replica, HostPort source) {
+        GtidSet recorded = last(replica, ServerStatus.UNKNOWN).position();
+        GtidSet inherited =
+                recorded.subtract(recorded.of(view.get(source).server().id()));
+        ServerStatus status = view.get(source).server();
+        GtidSet current = view.get(replica).server().position();
+        // the recorded position can be hours old
+        GtidSet notFromSource = current.subtract(current.of(status.id()));
+        if (!view.get(replica).isConnected()) {
+            return recorded.union(notFromSource);
+        }
+        boolean mayBeAhead = status.timeline() == 0 && Flavor.ofId(status.id()).servesDivergedReplicas();
+        GtidSet required = mayBeAhead ? inherited.union(notFromSource) : inherited;
+        return required.isEmpty() ? recorded : required;
+    }
+
+    /** The more recent of a server's remembered status and its status in the Raft log. */
+    private ServerStatus last(HostPort server, ServerStatus remembered) {
+        ServerStatus before = members.known.getOrDefault(server, ServerStatus.UNKNOWN);
+        return remembered.continues(before) ? remembered : before;
+    }
+
+    /**
+     * Whether a server received these transactions through replication. A detached copy reuses the sequence numbers
+     * of its id for its own transactions, so for those its executed set alone proves nothing.
+     */
+    private static boolean hasReplicated(ProbeResult server, GtidSet required) {
+        GtidSet received = server.history().received().executed();
+        return !required.isEmpty() // MySQL without GTIDs proves nothing
+                && server.server().executed().contains(required)
+                && (received.isEmpty()
+                        || received.contains(required.of(server.server().id())));
+    }
+
+    /** Why a reported promotion of this server is rejected; null if it is accepted. */
+    private @Nullable Verdict rejection(HostPort server) {
+        ProbeResult probe = view.get(server);
+        if (!probe.writable()) {
+            String reason = probe.isReachable()
+                    ? ServerClauses.READ_ONLY
+                    : view.servers().containsKey(server)
+                            ? ServerClauses.cannotBeProbed(probe.note())
+                            : ServerClauses.UNMONITORED;
+            return reject(server, Condition.NONE, reason);
+        }
+        // a replica that has only lost its connection to a working master has not been promoted
+        boolean mayBeWorking = members.isWritable || (!members.isDead && !master.isReachable());
+        boolean isReconnecting = mayBeWorking
+                && published.equals(probe.source())
+                && probe.server().isReplicating();
+        if ((probe.receiving() || isReconnecting)
+                && !server.equals(view.get(probe.source()).source())
+                && (mayBeWorking || !published.equals(probe.source()))) {
+            return reject(server, Condition.NONE, ServerClauses.stillReplicates(probe.source()));
+        }
+        boolean isPostgres = probe.server().timeline() > 0;
+        boolean isPromoted = probe.server().timeline()
+                > last(published, master.history().written()).timeline();
+        // a detached copy was writable before the master became read-only
+        boolean isLater = isPromoted || promotedMillis(server) <= lastWritableMillis;
+        boolean isRecent = lastWritableMillis < ServerHistory.NEVER
+                && probe.history().receivedMillis()
+                        <= lastWritableMillis
+                                + (isLater && !members.isDead ? Membership.GRACE_MILLIS : REPLICA_SKEW_MILLIS);
+        boolean isOutdated = !isLater
+                && members.anyOther(other -> view.get(other).writable()
+                        && members.isMember(other)
+                        && promotedMillis(other) <= lastWritableMillis);
+        if (isOutdated) {
+            return reject(server, Condition.NONE, ServerClauses.SUPERSEDED);
+        }
+        boolean hasRival = members.isWritable
+                || members.anyOther(
+                        other -> !other.equals(server) && view.get(other).writable() && members.isMember(other));
+        // a restart alone can make a replica writable, so a report does not prefer it to a rival
+        boolean isTrusted = members.isMember(server) || (!hasRival && members.known.containsKey(server));
+        // a server that was restored from a backup would still have the old timeline
+        if (isRecent && isPromoted == isPostgres && isTrusted && members.hasKeptTransactions(server)) {
+            return null;
+        }
+        List<GtidSet> required = required(server);
+        // a restored PostgreSQL backup reuses WAL positions
+        boolean isAmbiguous = hasRival || (isPostgres && !isPromoted);
+        if (isAmbiguous || required.stream().noneMatch(each -> hasReplicated(probe, each))) {
+            return reject(
+                    server,
+                    Condition.MISSING_TRANSACTIONS,
+                    ServerClauses.hasTooLittle(probe.server().position(), required.get(0)));
+        }
+        return probe.history().changedMillis() > master.history().changedMillis()
+                ? reject(server, Condition.NONE, ServerClauses.promotedEarlier(published))
+                : null;
+    }
+
+    private static Verdict reject(HostPort server, Condition condition, String reason) {
+        return new Verdict(null, condition, reason, server);
+    }
+}

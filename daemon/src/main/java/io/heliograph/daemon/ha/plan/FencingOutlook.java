@@ -1,0 +1,74 @@
+package io.heliograph.daemon.ha.plan;
+
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.daemon.ha.explain.ReadinessText;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.topology.DataLoss;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What would stop a master that is cut off. It is the part of the readiness that blocks nothing.
+ *
+ * @param hooks those of this node
+ * @param privilegedUsers the master's clients that can write despite {@code read_only}
+ */
+public record FencingOutlook(Set<Hook> hooks, Duration hookTimeout, List<String> privilegedUsers) {
+
+    /** For the probes that notice the failure, and the commits before the fence hook starts. */
+    private static final Duration REACTION_TIME = Duration.ofSeconds(5);
+
+    public boolean hasHook() {
+        return hooks.contains(Hook.FENCE);
+    }
+
+    /**
+     * See {@link Readiness.Ready#worstCaseLossMillis}. It holds if only the master fails, and each hook succeeds in its
+     * first run.
+     *
+     * @param unseenMillis for how long the master has been unreachable already
+     */
+    @Nullable
+    public Long worstCaseLossMillis(RegisteredCluster cluster, ClusterView view, long unseenMillis) {
+        FailoverPolicy policy = cluster.policy();
+        if (policy.maxDataLossMillis() == 0) {
+            return 0L;
+        } else if (!hasHook()) {
+            return null;
+        }
+        int netTimeout = view.results()
+                .filter(each -> each.source() != null)
+                .mapToInt(each -> each.server().netTimeoutSeconds())
+                .max()
+                .orElse(0);
+        long detectionMillis = Math.max(
+                netTimeout * 1000L + policy.timing().delayMillis(),
+                policy.timing().effectiveStallTimeoutMillis());
+        return REACTION_TIME
+                .plusSeconds((unseenMillis + 999) / 1000)
+                .plusMillis(policy.maxDataLossMillis() + detectionMillis)
+                .plus(hookTimeout.multipliedBy(hooks.contains(Hook.PRE_FAILOVER) ? 2 : 1))
+                .toMillis();
+    }
+
+    public List<String> warnings(RegisteredCluster cluster) {
+        HostPort master = cluster.master().address();
+        FailoverPolicy policy = cluster.policy();
+        List<String> warnings = new ArrayList<>();
+        if (policy.maxDataLossMillis() > 0) {
+            String limit = DataLoss.seconds(policy.maxDataLossMillis());
+            warnings.add(hasHook() ? ReadinessText.fencedByHook(limit) : ReadinessText.notFenced(limit));
+        }
+        if (!privilegedUsers.isEmpty()) {
+            warnings.add(ReadinessText.privilegedUsers(privilegedUsers, master));
+        }
+        return warnings;
+    }
+}

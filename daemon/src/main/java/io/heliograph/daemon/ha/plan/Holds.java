@@ -1,0 +1,74 @@
+package io.heliograph.daemon.ha.plan;
+
+import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ReadinessText;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** What holds an automatic action back, whatever the state of the servers. */
+public final class Holds {
+
+    private Holds() {}
+
+    /** Empty unless the pause ends after {@code millis}; both times are in milliseconds since 1970. */
+    public static Optional<Blocker> pause(RegisteredCluster cluster, long pausedUntil, long millis) {
+        boolean isOwn = cluster.restrictions().pausedUntil(null) > millis;
+        return pausedUntil <= millis
+                ? Optional.empty()
+                : Optional.of(new Blocker(
+                        Blocker.Kind.PAUSED,
+                        null,
+                        ReadinessText.paused(Blocker.until(pausedUntil)),
+                        isOwn ? Commands.resume(cluster.alias()) : Commands.RESUME_ALL));
+    }
+
+    /**
+     * Why an automatic failover must not replace the master, even if it has begun; empty if it may.
+     *
+     * @param millis the wall clock, in milliseconds since 1970
+     */
+    public static List<Blocker> blockersOfReplacingMaster(RegisteredCluster cluster, long millis) {
+        HostPort master = cluster.master().address();
+        FailoverRestrictions restrictions = cluster.restrictions();
+        List<Blocker> blockers = new ArrayList<>();
+        Reparent running = cluster.isDemoting() ? cluster.reparentOrNull() : null;
+        boolean reliesOnAcks = cluster.policy().isLossless()
+                || (running != null && running.semiSync().requiredAcks() > 0);
+        if (reliesOnAcks && !cluster.roles().isProtected()) {
+            blockers.add(unprotected(cluster, Commands.forceFailover(cluster.alias(), null)));
+        }
+        if (cluster.isInMaintenance(master, millis)) {
+            blockers.add(new Blocker(
+                    Blocker.Kind.MAINTENANCE,
+                    master,
+                    ReadinessText.masterInMaintenance(master, Blocker.until(restrictions.pausedUntil(master))),
+                    Commands.endMaintenance(master)));
+        }
+        if (restrictions.cooldownUntil() > millis) {
+            blockers.add(new Blocker(
+                    Blocker.Kind.COOLDOWN,
+                    null,
+                    ReadinessText.cooldown(Blocker.until(restrictions.cooldownUntil())),
+                    Commands.endCooldown(cluster.alias())));
+        }
+        return blockers;
+    }
+
+    public static Blocker unprotected(RegisteredCluster cluster, String command) {
+        HostPort master = cluster.master().address();
+        return new Blocker(
+                Blocker.Kind.UNPROTECTED,
+                master,
+                cluster.roles().protection() == RoleState.Protection.COMMITTING_ALONE
+                        ? ReadinessText.committingAlone(master)
+                        : ReadinessText.unprotected(master),
+                command);
+    }
+}

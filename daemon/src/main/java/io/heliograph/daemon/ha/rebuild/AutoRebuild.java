@@ -1,0 +1,100 @@
+package io.heliograph.daemon.ha.rebuild;
+
+import io.heliograph.command.Rebuild;
+import io.heliograph.command.RoleState;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.Objects;
+
+/**
+ * Decides which servers the leader may rebuild without an operator: only a master that a lossless failover has
+ * replaced, and that no client has written to since. Its errant transactions are commits that never got their semi-sync
+ * ACK, so no application was told of them.
+ */
+public final class AutoRebuild {
+
+    private static final int MAX_ATTEMPTS = 2;
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
+
+    private AutoRebuild() {}
+
+    /**
+     * Keeps {@link Flag#NO_ACKNOWLEDGED_LOSS} true for a reachable server. Up to its fence, the replaced process must
+     * still wait for ACKs, and a later process must have written nothing. From then on, its GTID set must not grow.
+     */
+    public static RoleState observe(RegisteredCluster cluster, RoleState state, HostPort server, ServerStatus status) {
+
+        RoleState.Server recorded = state.of(server);
+        RoleState disqualified = withoutEvidence(state, server);
+        if (!(state.has(server, Flag.REPLACED) || state.isOutOfService(server))
+                || !state.has(server, Flag.NO_ACKNOWLEDGED_LOSS)) {
+            return disqualified;
+        } else if (!recorded.fencedGtids().isEmpty()) {
+            return GtidSet.parse(recorded.fencedGtids()).contains(status.everOriginated()) ? state : disqualified;
+        }
+        boolean isReplacedProcess = recorded.runId().equals(status.runId());
+        boolean awaitsAcks = isReplacedProcess
+                && status.fencingAcks() > 0
+                && SemiSyncReplicas.waitsForAcks(status, cluster.policy());
+        if (status.isWritable() && !isReplacedProcess) {
+            return status.mayHaveWrittenSinceStart() ? disqualified : state;
+        } else if (status.isWritable()) {
+            return awaitsAcks ? state.with(server, Flag.SEEN_AWAITING_ACKS) : disqualified;
+        }
+        // it is enough that the process was seen awaiting ACKs earlier, because a fence turns semi-sync off
+        boolean isUntouched = !status.mayHaveWrittenSinceStart()
+                || (isReplacedProcess && (awaitsAcks || state.has(server, Flag.SEEN_AWAITING_ACKS)));
+        return isUntouched
+                ? state.withFencedGtids(server, status.allTransactions().toString())
+                : disqualified;
+    }
+
+    public static RoleState withoutEvidence(RoleState state, HostPort server) {
+        return state.without(server, Flag.NO_ACKNOWLEDGED_LOSS, Flag.SEEN_AWAITING_ACKS)
+                .withFencedGtids(server, "");
+    }
+
+    /** Whether the policy allows the leader to erase these errant transactions, after it has saved them. */
+    static boolean covers(RegisteredCluster cluster, HostPort server, GtidSet errant) {
+        RoleState roles = cluster.roles();
+        String unacknowledged =
+                roles.has(server, Flag.NO_ACKNOWLEDGED_LOSS) ? roles.of(server).fencedGtids() : "";
+        return cluster.policy().isAutoRebuild() && GtidSet.parse(unacknowledged).contains(errant);
+    }
+
+    /**
+     * Returns the number of the attempt that is due, counted from 1; 0 for none.
+     *
+     * @param millis the wall clock, in milliseconds since 1970
+     */
+    static int dueAttempt(RegisteredCluster cluster, HostPort server, long millis) {
+        RoleState roles = cluster.roles();
+        boolean cannotRejoin = !roles.of(server).fencedGtids().isEmpty()
+                && (roles.has(server, Flag.ERRANT) || roles.has(server, Flag.NEEDS_PURGED));
+        if (!cluster.policy().isAutoRebuild()) {
+            return 0;
+        } else if (hasNoUnfinishedRebuild(roles, server)) {
+            return cannotRejoin ? 1 : 0;
+        }
+        Rebuild last = Objects.requireNonNull(roles.of(server).rebuild());
+        boolean mayRetry = last.phase() == Rebuild.Phase.FAILED
+                && last.plan().isAutomatic()
+                && last.plan().automaticAttempt() < MAX_ATTEMPTS
+                // the previous leader's clock may have been ahead
+                && Math.abs(millis - last.lastStep().time()) >= RETRY_DELAY.toMillis();
+        return mayRetry && (cannotRejoin || roles.has(server, Flag.INCOMPLETE))
+                ? last.plan().automaticAttempt() + 1
+                : 0;
+    }
+
+    /** Whether the server's last rebuild, if it has had one, has completed. */
+    public static boolean hasNoUnfinishedRebuild(RoleState roles, HostPort server) {
+        Rebuild last = roles.of(server).rebuild();
+        return last == null || last.phase() == Rebuild.Phase.COMPLETED;
+    }
+}

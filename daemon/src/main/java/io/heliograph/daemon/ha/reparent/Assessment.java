@@ -1,0 +1,511 @@
+package io.heliograph.daemon.ha.reparent;
+
+import io.heliograph.command.Placement;
+import io.heliograph.command.RoleState;
+import io.heliograph.daemon.db.MissingPrivileges;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.PreflightText;
+import io.heliograph.daemon.ha.explain.ReadinessText;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.MasterEvidence;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.plan.FencingOutlook;
+import io.heliograph.daemon.ha.plan.Holds;
+import io.heliograph.daemon.ha.plan.Ranking;
+import io.heliograph.daemon.ha.topology.DataLoss;
+import io.heliograph.daemon.ha.topology.Isolation;
+import io.heliograph.daemon.ha.topology.Prerequisites;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether a cluster can fail over automatically. For a live master, the result is the forecast that operators
+ * see; for a dead one, the leader starts the failover if and only if it is {@link Readiness.Ready}.
+ *
+ * @param view the latest result of each server, with errant transactions
+ * @param evidence of each node that cannot reach the master; otherwise this node's
+ * @param isolation whether the master may be isolated
+ * @param probeIntervalMillis between two probes of the master
+ * @param pausedUntil the end of the cluster's or the group's pause, in milliseconds since 1970
+ * @param millis the wall clock, for pauses, maintenance and the cooldown
+ * @param isHeldByLimit see {@link io.heliograph.fsm.RecentFailovers#holds}
+ * @param hasLostSemiSync whether the master's commits did not wait for enough ACKs when it was last seen writable
+ * @param isMasterDead whether the nodes and the replicas agree on that. This node's own probes do not justify offering
+ *     a forced failover
+ */
+public record Assessment(
+        RegisteredCluster cluster,
+        ClusterView view,
+        Candidates.Observations observations,
+        List<MasterEvidence> evidence,
+        Isolation isolation,
+        long probeIntervalMillis,
+        long pausedUntil,
+        long millis,
+        FencingOutlook fencing,
+        boolean isHeldByLimit,
+        boolean hasLostSemiSync,
+        boolean isMasterDead) {
+
+    public Readiness readiness() {
+        Candidates candidates = Candidates.forReadiness(cluster, view, observations, this::isWithinLossLimit, millis);
+        List<HostPort> eligible = candidates.eligible();
+        List<HostPort> safe = eligible.stream().filter(this::isWithinLossLimit).toList();
+
+        List<Blocker> blockers = new ArrayList<>();
+        Replicas.rival(cluster, view, server -> false).ifPresent(blockers::add);
+        blockers.addAll(restrictions());
+        if (eligible.isEmpty()) {
+            blockers.addAll(noCandidate(candidates));
+        } else if (safe.isEmpty()) {
+            blockers.add(tooMuchLoss(eligible));
+        } else {
+            // the failover stops the receiver of every replica of the master, not only the candidate's
+            replicas()
+                    .filter(server -> missingOn(server).preventsStoppingReplication()
+                            && master().equals(at(server).source())
+                            && Replicas.isReceiverStarted(at(server)))
+                    .forEach(
+                            server -> blockers.add(privilegeBlocker(server, ReadinessText.RECEIVER_CANNOT_BE_STOPPED)));
+        }
+        (isAsynchronous() ? confirmAsynchronous() : confirmSemiSync()).ifPresent(blockers::add);
+        if (blockers.isEmpty() && isHeldByLimit && isMasterDead) {
+            blockers.add(new Blocker(
+                    Blocker.Kind.FAILOVER_LIMIT, null, ReadinessText.FAILOVER_LIMIT, Commands.RELEASE_FAILOVERS));
+        }
+        if (!blockers.isEmpty()) {
+            // whatever else blocks, also list each semi-sync replica in maintenance: the operator is about to stop it
+            replicas()
+                    .filter(this::isIndispensable)
+                    .forEach(server -> blockers.add(new Blocker(
+                            Blocker.Kind.WRITES_BLOCKED,
+                            server,
+                            ReadinessText.keepRunning(stoppingBlocksWrites(server)),
+                            "")));
+            replicas()
+                    .filter(server -> isMemberInMaintenance(server) && !isIndispensable(server))
+                    .forEach(server -> blockers.add(new Blocker(
+                            Blocker.Kind.MAINTENANCE, server, ReadinessText.stillSemiSyncReplica(server), "")));
+            return new Readiness.Blocked(blockers);
+        }
+        Ranking ranking = new Ranking(cluster, view);
+        List<HostPort> listed = candidates.withFewestDrawbacks(safe);
+        HostPort best = ranking.best(listed).orElseThrow();
+        List<String> warnings = warnings(candidates, safe);
+        forecast(best).ifPresent(warnings::add);
+        candidates.lastResorts().stream()
+                .filter(each -> safe.contains(each.server()))
+                .forEach(each -> warnings.add(ReadinessText.lastResort(each.message())));
+        new Prerequisites(cluster, view).relevant().forEach(violation -> warnings.add(violation.message()));
+        candidates.misconfigured().forEach(server -> warnings.add(server.message()));
+        return new Readiness.Ready(
+                best,
+                ranking.reason(best, listed),
+                listed,
+                isHeldByLimit
+                        ? null
+                        : fencing.worstCaseLossMillis(cluster, view, isMasterAlive() ? 0 : loss().deathMillis()),
+                warnings);
+    }
+
+    /**
+     * Whether the master is read-only because it has restarted, and may be made writable again. That replaces no
+     * server, so the cooldown does not prevent it; a pause does. Maintenance does not, because a restart is what it is
+     * for.
+     */
+    public boolean mayRepromoteMaster() {
+        ProbeResult master = at(master());
+        boolean hasRestarted = Replicas.known(cluster, master())
+                .filter(known -> !known.runId().isEmpty()
+                        && !known.runId().equals(master.server().runId()))
+                .isPresent();
+        return hasRestarted
+                && master.isReachable()
+                && !master.writable()
+                && master.source() == null
+                && pausedUntil <= millis
+                && Replicas.rival(cluster, view, server -> false).isEmpty()
+                // do not repromote while a replica's source is unreachable: an operator may have promoted that source
+                && view.results()
+                        .allMatch(at -> at.source() == null || at(at.source()).isReachable());
+    }
+
+    /** What the operator has asked for, and the cooldown. */
+    private List<Blocker> restrictions() {
+        List<Blocker> blockers = new ArrayList<>();
+        if (cluster.isDemoting()) {
+            blockers.add(new Blocker(Blocker.Kind.WAITING, ReadinessText.REPARENT_RUNNING));
+        }
+        if (cluster.policy().isLossless()
+                && !cluster.roles().isProtected()
+                && at(master()).server().semiSyncClients() > replicas().count()) {
+            blockers.add(new Blocker(Blocker.Kind.UNPROTECTED, master(), ReadinessText.unmonitoredAcks(master()), ""));
+        }
+        if (hasLostSemiSync && cluster.roles().isProtected()) {
+            blockers.add(Holds.unprotected(cluster, forceFailover(null)));
+        }
+
+        Holds.pause(cluster, pausedUntil, millis).ifPresent(blockers::add);
+        Holds.blockersOfReplacingMaster(cluster, millis).stream()
+                .map(blocker -> blocker.kind() == Blocker.Kind.UNPROTECTED
+                        ? Holds.unprotected(cluster, forceFailover(null))
+                        : blocker)
+                .forEach(blockers::add);
+        return blockers;
+    }
+
+    private List<Blocker> noCandidate(Candidates candidates) {
+        if (candidates.all().isEmpty()) { // every other address leads to the master
+            return List.of(new Blocker(Blocker.Kind.NO_CANDIDATE, PreflightText.NO_CANDIDATE));
+        }
+        return candidates.all().stream()
+                .sorted(Comparator.comparing(each -> !candidates.canUseRelayLogOf(each.server())))
+                .map(each -> {
+                    HostPort server = each.server();
+                    Blocker.Kind kind = each.blockers().get(0).kind();
+                    if (kind == Blocker.Kind.MISSING_PRIVILEGES) {
+                        return privilegeBlocker(server, ReadinessText.NO_CANDIDATE_PREFIX);
+                    } else if (kind == Blocker.Kind.OTHER_DATA_CENTRE) {
+                        return new Blocker(
+                                Blocker.Kind.OTHER_DATA_CENTRE,
+                                server,
+                                ReadinessText.noCandidate(each.message()),
+                                Commands.configure(cluster.alias(), "--no-same-dc-only"));
+                    }
+                    String command =
+                            kind == Blocker.Kind.MAINTENANCE && each.blockers().size() == 1
+                                    ? Commands.endMaintenance(server)
+                                    : candidates.canBeForced(server) ? forceFailover(server) : "";
+                    return new Blocker(kind, server, ReadinessText.noCandidate(each.message()), command);
+                })
+                .sorted(Comparator.comparing(blocker -> blocker.command().isEmpty()))
+                .toList();
+    }
+
+    private MissingPrivileges missingOn(HostPort server) {
+        return at(server).isReachable() ? observations.missingOn(server) : MissingPrivileges.NONE;
+    }
+
+    private Blocker privilegeBlocker(HostPort server, String effect) {
+        return new Blocker(
+                Blocker.Kind.MISSING_PRIVILEGES,
+                server,
+                effect + missingOn(server).message(cluster.alias(), server),
+                "");
+    }
+
+    // ---- data loss
+
+    public DataLoss loss() {
+        return DataLoss.of(evidence);
+    }
+
+    private boolean isAsynchronous() {
+        return cluster.policy().maxDataLossMillis() > 0;
+    }
+
+    /**
+     * While the master responds, a replica fails only if it is proven to be too far behind: its last probe can be
+     * seconds old.
+     */
+    private boolean isWithinLossLimit(HostPort server) {
+        long limit = cluster.policy().maxDataLossMillis();
+        DataLoss loss = loss();
+        return !isAsynchronous()
+                || (at(master()).isReachable()
+                        ? !loss.lacksOlderThan(
+                                at(server).ageMillis() + limit, at(server).server())
+                        : loss.millis(at(server).server())
+                                .filter(millis -> millis <= limit)
+                                .isPresent());
+    }
+
+    private Blocker tooMuchLoss(List<HostPort> eligible) {
+        Ranking ranking = new Ranking(cluster, view);
+        HostPort best = eligible.stream()
+                .min(Comparator.comparingLong(ranking::missingTransactions).thenComparing(ranking))
+                .orElseThrow();
+        DataLoss loss = loss();
+        ServerStatus status = at(best).server();
+        String cause = loss.positions().isEmpty()
+                ? ReadinessText.LOSS_UNKNOWN
+                : ReadinessText.lacksWrites(
+                        best,
+                        loss.transactions(status),
+                        loss.millis(status).map(DataLoss::seconds).orElse(null));
+
+        return new Blocker(
+                Blocker.Kind.POSSIBLE_DATA_LOSS,
+                best,
+                ReadinessText.exceedsMaxDataLoss(
+                                cause, DataLoss.seconds(cluster.policy().maxDataLossMillis()))
+                        + (eligible.stream().allMatch(this::isDirectOrDetached) ? "" : ReadinessText.MAY_CATCH_UP),
+                forceFailover(best));
+    }
+
+    // ---- whether the replicas confirm that the master is dead, or could
+
+    /**
+     * With semi-sync, so many replicas must be reachable and cut off from the master that the rest cannot acknowledge a
+     * commit. Then one of them has every acknowledged write, unless a restart discarded its relay log.
+     */
+    private Optional<Blocker> confirmSemiSync() {
+        boolean isAutomatic = cluster.policy().isAutomatic();
+        List<HostPort> replicas = replicas()
+                .filter(server -> isAutomatic
+                        ? cluster.semiSync().servers().contains(server)
+                        : !at(server).isReachable() || at(server).server().isSemiSyncReplica())
+                .toList();
+        // a master that is not writable no longer shows its settings, but a replica usually has the same timeout
+        boolean mayFallBack = at(master()).writable()
+                ? at(master()).server().fencingAcks() == 0
+                : replicas.stream()
+                        .map(this::at)
+                        .filter(ProbeResult::isReachable)
+                        .anyMatch(each -> each.server().semiSyncTimeoutMillis() < ServerStatus.DAY_MILLIS);
+        if (!isAutomatic && (replicas.isEmpty() || mayFallBack)) {
+            return Optional.of(new Blocker(
+                    Blocker.Kind.ASYNCHRONOUS,
+                    master(),
+                    ReadinessText.asynchronous(master()),
+                    Commands.configure(cluster.alias(), ReadinessText.MAX_DATA_LOSS_OPTION)));
+        }
+        List<Blocker> doubts = replicas.stream()
+                .flatMap(server -> doubtAboutAcks(server, isAutomatic).stream())
+                .toList();
+        return doubts.size() >= Math.max(1, cluster.semiSync().requiredAcks())
+                ? Optional.of(doubts.get(0))
+                : Optional.empty();
+    }
+
+    /** Whether an unreachable member leaves the semi-sync set only if the operator declares it stopped. */
+    private static boolean needsDeclaration(RegisteredCluster cluster, HostPort server, ProbeResult probe) {
+        return probe.isDown()
+                && !cluster.roles().has(server, RoleState.Flag.DECLARED_STOPPED)
+                && (probe.state() != ProbeResult.State.REFUSING
+                        || cluster.roles().has(server, RoleState.Flag.STARTS_WITH_ACKS));
+    }
+
+    private Optional<Blocker> doubtAboutAcks(HostPort server, boolean needsVerification) {
+        String command = forceFailover(null);
+        if (!at(server).isReachable()) {
+            boolean needsDeclaration =
+                    needsVerification && isMasterAlive() && needsDeclaration(cluster, server, at(server));
+            return Optional.of(new Blocker(
+                    Blocker.Kind.PROBE_FAILED,
+                    server,
+                    ReadinessText.semiSyncReplicaUnknown(server, at(server), needsDeclaration)
+                            + (at(server).isDown() && at(master()).isDown() ? ReadinessText.ADVICE_BEFORE_FORCE : ""),
+                    needsDeclaration ? Commands.declareStopped(cluster.alias(), server) : command));
+        }
+        if (needsVerification && !Replicas.isVerified(cluster, server, view)) {
+            return Optional.of(new Blocker(
+                    Blocker.Kind.RESTARTED,
+                    server,
+                    isMasterAlive()
+                            ? ReadinessText.notVerifiedYet(server)
+                            : ReadinessText.mayHaveDiscardedWrites(server) + ReadinessText.BRING_MASTER_BACK,
+                    command));
+        }
+        return stillConnected(server);
+    }
+
+    /**
+     * With asynchronous replication, no replica may be connected, and a majority must be reachable. A replica does not
+     * count if it is in maintenance or was down before the master; one that vanished with the master may be on its side
+     * of a partition, which matters unless something fences the master.
+     */
+    private Optional<Blocker> confirmAsynchronous() {
+        List<HostPort> counted = replicas()
+                .filter(server -> at(server).isReachable()
+                        ? isDirectOrDetached(server)
+                        : !cluster.isInMaintenance(server, millis)
+                                && !cluster.roles().isOutOfService(server)
+                                && !wasDownBefore(server))
+                .toList();
+        List<HostPort> vanished =
+                counted.stream().filter(server -> !at(server).isReachable()).toList();
+        if (!canDoWithoutVanishedReplicas() && !vanished.isEmpty() && 2 * vanished.size() >= counted.size()) {
+            return Optional.of(new Blocker(
+                    Blocker.Kind.PROBE_FAILED,
+                    vanished.get(0),
+                    ReadinessText.possiblePartition(vanished.get(0), isMasterAlive()),
+                    forceFailover(null)));
+        }
+        return counted.stream()
+                .flatMap(server -> stillConnected(server).stream())
+                .findFirst();
+    }
+
+    /**
+     * Whether the master is known to stop, or a node beside it has lost it or has vanished, too. The failure of a data
+     * centre must not block.
+     */
+    private boolean canDoWithoutVanishedReplicas() {
+        // without declared data centres, a node that has vanished together with the master is taken to be beside it
+        return fencing.hasHook() || isolation.isRefusing() || isolation.hasLocalNode() || isolation.hasNodeVanished();
+    }
+
+    private boolean isDirectOrDetached(HostPort server) {
+        return !at(server).isConnected() || master().equals(at(server).source());
+    }
+
+    private boolean wasDownBefore(HostPort server) {
+        List<MasterEvidence> witnesses =
+                evidence.stream().filter(each -> !each.positions().isEmpty()).toList();
+        return 2
+                        * witnesses.stream()
+                                .filter(each -> each.downBefore().contains(server))
+                                .count()
+                > witnesses.size();
+    }
+
+    private Optional<Blocker> stillConnected(HostPort server) {
+        return !isMasterAlive()
+                        && at(server).hearsSource()
+                        && master().equals(at(server).source())
+                ? Optional.of(
+                        new Blocker(Blocker.Kind.MASTER_REACHABLE, server, ReadinessText.stillConnected(server), ""))
+                : Optional.empty();
+    }
+
+    // ---- warnings
+
+    /** What would keep a failover from fencing or repointing a server. */
+    public List<Blocker> handicaps() {
+        List<Blocker> handicaps = new ArrayList<>();
+        if (!observations.replicationLoginProblem().isEmpty()) {
+            handicaps.add(new Blocker(
+                    Blocker.Kind.REPLICATION_TEST_FAILED,
+                    ReadinessText.replicationLoginFails(observations.replicationLoginProblem())));
+        }
+        Stream.concat(Stream.of(master()), replicas())
+                .filter(server -> !missingOn(server).isEmpty())
+                .forEach(server -> handicaps.add(privilegeBlocker(server, "")));
+        return handicaps;
+    }
+
+    private List<String> warnings(Candidates candidates, List<HostPort> safe) {
+        List<String> warnings = new ArrayList<>();
+        handicaps().forEach(handicap -> warnings.add(handicap.message()));
+        Placement placement = cluster.monitoring().orElseThrow().placement();
+        List<HostPort> live = replicas()
+                .filter(server -> isAsynchronous()
+                        ? at(server).isReachable()
+                        : cluster.semiSync().servers().contains(server))
+                .toList();
+        long near = live.stream()
+                .filter(server -> placement.isSameDataCentre(master(), server))
+                .count();
+        boolean isUnconfirmed = near > 0
+                && (isAsynchronous()
+                        ? (!canDoWithoutVanishedReplicas() && 2 * near >= live.size())
+                        : near >= cluster.semiSync().requiredAcks());
+        if (isUnconfirmed || safe.stream().allMatch(server -> placement.isSameDataCentre(master(), server))) {
+            warnings.add(ReadinessText.dataCentreFailure(placement.dataCentres().get(master())));
+        }
+        warnings.addAll(fencing.warnings(cluster));
+        // warn of a limit below two probe intervals: the replicas can lack the master's last sampled position
+        if (isAsynchronous() && cluster.policy().maxDataLossMillis() < 2 * probeIntervalMillis) {
+            warnings.add(ReadinessText.maxDataLossTooShort(DataLoss.seconds(2 * probeIntervalMillis)));
+        }
+        if (isHeldByLimit) {
+            warnings.add(ReadinessText.WOULD_AWAIT_LIMIT);
+        }
+        for (HostPort server : isAsynchronous() ? List.<HostPort>of() : live) {
+            if (at(server).isReachable()
+                    && (!candidates.canUseRelayLogOf(server)
+                            || candidates.has(server, Blocker.Kind.DUPLICATE_SERVER_ID)
+                            || candidates.has(server, Blocker.Kind.ERRANT_TRANSACTIONS))) {
+                warnings.add(ReadinessText.acksWithoutPassingOn(server));
+            } else if (at(server).server().lagSeconds() > Candidates.MAX_LAG_SECONDS && !safe.contains(server)) {
+                warnings.add(ReadinessText.acksWhileLagging(server));
+            }
+            if (cluster.isInMaintenance(server, millis)) {
+                warnings.add(
+                        isIndispensable(server)
+                                ? stoppingBlocksWrites(server)
+                                : ReadinessText.stillSemiSyncReplica(server));
+            }
+        }
+        return warnings;
+    }
+
+    /** What would be wrong after this candidate had been promoted; empty if the cluster would still be protected. */
+    private Optional<String> forecast(HostPort candidate) {
+        List<HostPort> remaining = replicas()
+                .filter(server -> !server.equals(candidate)
+                        && at(server).server().isReplicating()
+                        // it may have stopped receiving, as with a full disk
+                        && at(server).server().lagSeconds() <= Candidates.MAX_LAG_SECONDS
+                        && observations.replicationLoginProblem().isEmpty())
+                .toList();
+        if (isAsynchronous()) {
+            return remaining.isEmpty()
+                    ? Optional.of(ReadinessText.noReplicaAfterFailover(candidate))
+                    : Optional.empty();
+        }
+        long acks = remaining.stream()
+                // expect no ACK from a replica that has lost a reachable master: it may not reach the next either
+                .filter(server -> at(server).isConnected() || !at(master()).isReachable())
+                .filter(server -> cluster.policy().isAutomatic()
+                        ? cluster.roles().has(server, RoleState.Flag.MEMBER)
+                        : at(server).server().isSemiSyncReplica())
+                .count();
+        if (acks >= Math.max(1, cluster.semiSync().requiredAcks())) {
+            return Optional.empty();
+        }
+        return Optional.of(ReadinessText.tooFewAcksAfterFailover(
+                candidate, cluster.policy().isStrict()));
+    }
+
+    /** Whether a server is in maintenance, but the master cannot commit without its ACKs. */
+    private boolean isIndispensable(HostPort server) {
+        return isMemberInMaintenance(server) && !SemiSyncReplicas.hasReplacement(cluster, view, server, millis);
+    }
+
+    private boolean isMemberInMaintenance(HostPort server) {
+        return at(master()).writable()
+                && at(server).isReachable()
+                && cluster.isInMaintenance(server, millis)
+                && cluster.semiSync().servers().contains(server);
+    }
+
+    private String stoppingBlocksWrites(HostPort server) {
+        return ReadinessText.stoppingBlocksWrites(
+                server, cluster.policy().isStrict(), SemiSyncReplicas.ACK_TIMEOUT.toSeconds());
+    }
+
+    /** The command that overrides a blocker; empty unless the master is dead. */
+    private String forceFailover(@Nullable HostPort candidate) {
+        return isMasterDead ? Commands.forceFailover(cluster.alias(), candidate) : "";
+    }
+
+    private HostPort master() {
+        return cluster.master().address();
+    }
+
+    private boolean isMasterAlive() {
+        return !view.isDown(master());
+    }
+
+    private Stream<HostPort> replicas() {
+        return cluster.servers().stream().filter(server -> !server.equals(master()) && !view.isAlias(server));
+    }
+
+    private ProbeResult at(HostPort server) {
+        return view.get(server);
+    }
+}

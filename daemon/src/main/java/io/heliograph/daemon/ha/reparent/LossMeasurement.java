@@ -1,0 +1,80 @@
+package io.heliograph.daemon.ha.reparent;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.KnownServer;
+import io.heliograph.command.MeasuredLoss;
+import io.heliograph.command.RoleState;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.fsm.MasterChange;
+import io.heliograph.fsm.MasterHistory;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.Map;
+import java.util.Optional;
+
+/** Measures what a failover has really lost, once its old master has returned and accepts no more writes. */
+public final class LossMeasurement {
+
+    private LossMeasurement() {}
+
+    /**
+     * Returns a measurement that the history lacks. A recorded loss only grows, so that rebuilding the server does not
+     * erase it.
+     *
+     * @param view locked reads, or the same as {@code probes}
+     * @param probes this node's periodic probes
+     */
+    public static Optional<Command.RecordLoss> due(
+            MasterHistory history, RegisteredCluster cluster, ClusterView view, ClusterView probes) {
+        ProbeResult master = view.get(cluster.master().address());
+        return cluster.roles().all(RoleState.Flag.REPLACED).stream()
+                .filter(old -> master.writable() && !cluster.isChangingMaster())
+                .filter(old -> view.isReachable(old)
+                        && !view.get(old).writable()
+                        && !probes.get(old).bypassesReadOnly())
+                .flatMap(old -> failoverFrom(old, cluster, history).stream())
+                .flatMap(failover ->
+                        measure(failover, cluster, view.get(failover.from()).server(), master.server()).stream())
+                .findFirst();
+    }
+
+    private static Optional<MasterChange> failoverFrom(HostPort old, RegisteredCluster cluster, MasterHistory history) {
+        return history.of(cluster.alias()).stream()
+                .filter(change -> change.from().equals(old))
+                .reduce((earlier, later) -> later)
+                .filter(change -> change.kind() == MasterChange.Kind.FAILOVER);
+    }
+
+    private static Optional<Command.RecordLoss> measure(
+            MasterChange failover, RegisteredCluster cluster, ServerStatus old, ServerStatus master) {
+        // a master with the same id reuses the GTIDs of the lost transactions
+        if (old.id().equals(master.id())
+                || Replicas.hasChangedIdentity(
+                        cluster,
+                        failover.from(),
+                        Map.of(failover.from(), old, cluster.master().address(), master))) {
+            return Optional.empty();
+        }
+        Optional<KnownServer> beforeFailover = Replicas.known(cluster, failover.from());
+        GtidSet lost = old.lostComparedTo(
+                master, GtidSet.parse(beforeFailover.map(KnownServer::position).orElse("")));
+        MeasuredLoss recorded = failover.loss();
+        if (recorded != null && recorded.count() >= lost.size()) {
+            return Optional.empty();
+        }
+        boolean isExact = recorded != null
+                ? recorded.isExact()
+                : old.sources().isEmpty()
+                        && beforeFailover
+                                .filter(known -> known.runId().equals(old.runId()))
+                                .isPresent();
+        return Optional.of(new Command.RecordLoss(
+                failover.alias(),
+                failover.revision().value(),
+                new MeasuredLoss(lost.toString(), lost.size(), isExact)));
+    }
+}

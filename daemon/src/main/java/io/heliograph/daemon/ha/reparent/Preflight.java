@@ -1,0 +1,495 @@
+package io.heliograph.daemon.ha.reparent;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
+import io.heliograph.command.SemiSync;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.db.Flavor;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.Prerequisite.Use;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.PreflightText;
+import io.heliograph.daemon.ha.explain.ReadinessText;
+import io.heliograph.daemon.ha.explain.RebuildText;
+import io.heliograph.daemon.ha.explain.TimelineText;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Blocker.Kind;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.plan.Candidates.Candidate;
+import io.heliograph.daemon.ha.plan.Ranking;
+import io.heliograph.daemon.ha.plan.Request;
+import io.heliograph.daemon.ha.topology.Durability;
+import io.heliograph.daemon.ha.topology.Prerequisites;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.daemon.ha.topology.ServerNames;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides, from the status of the servers, whether a switchover or manual failover may begin, and with which candidate.
+ */
+public final class Preflight {
+
+    private final RegisteredCluster cluster;
+    private final Request request;
+    private final List<HostPort> monitored;
+    private final Map<HostPort, Outcome<ServerStatus>> outcomes;
+    private final Map<HostPort, ServerStatus> statuses;
+
+    private final ClusterView view;
+
+    private final @Nullable ProbeResult probedMaster;
+    /** As if the request named no candidate. */
+    private final Candidates candidates;
+    /** The published master. */
+    private final HostPort from;
+
+    private final long millis;
+    private final @Nullable HostPort candidate;
+    private final List<Blocker> blockers = new ArrayList<>();
+
+    /**
+     * @param request its candidate must have the name that the cluster uses
+     * @param outcomes the status that each server has just reported, in the cluster's order
+     * @param probedMaster the last periodic probe of the master; null if there is none
+     * @param millis the wall clock, for maintenance
+     */
+    public Preflight(
+            RegisteredCluster cluster,
+            Request request,
+            Map<HostPort, Outcome<ServerStatus>> outcomes,
+            Function<Map<HostPort, ServerStatus>, ServerNames> names,
+            @Nullable ProbeResult probedMaster,
+            long millis) {
+        this.cluster = cluster;
+        this.request = request;
+        this.outcomes = outcomes;
+        this.probedMaster = probedMaster;
+        this.millis = millis;
+        this.monitored = cluster.servers();
+        this.from = cluster.master().address();
+        this.statuses = Outcome.successes(outcomes);
+        this.view = Replicas.view(cluster, ClusterView.Basis.PREFLIGHT, names.apply(statuses), outcomes, probedMaster);
+        statuses.keySet().removeIf(server -> Replicas.isOutOfServiceNonMember(cluster, server));
+        this.candidates = candidatesFor(request.withCandidate(null));
+        this.candidate = request.candidate() == null ? bestCandidate() : request.candidate();
+        check(candidate);
+    }
+
+    /** The replica that is expected to be promoted; null if there is none. */
+    public @Nullable HostPort candidate() {
+        return candidate;
+    }
+
+    /** Empty if the operation may begin. */
+    public List<Blocker> blockers() {
+        return blockers.stream().distinct().toList();
+    }
+
+    /** What a forced failover overrides for its candidate, and the violations of both masters that block nothing. */
+    public List<String> warnings() {
+        HostPort to = candidate;
+        if (to == null) {
+            return List.of();
+        }
+        List<String> warnings = new ArrayList<>();
+        if (request.isForced()) {
+            candidatesFor(Request.failover(to, false, "")).get(to).stream()
+                    .flatMap(replica -> replica.blockers().stream())
+                    .forEach(each -> warnings.add(PreflightText.overridden(to, each.message())));
+        }
+        if (isLossUnknown()) {
+            warnings.add(PreflightText.LOSS_UNKNOWN);
+        }
+        if (discardsRelayLog(to)) {
+            warnings.add(PreflightText.discardsRelayLog(to));
+        }
+        Prerequisites prerequisites = new Prerequisites(cluster, view);
+        Stream.concat(prerequisites.rulingOut(Use.NO_LOSS, from), prerequisites.of(to).stream())
+                .filter(each -> !each.rulesOut(Use.CANDIDATE))
+                .forEach(each -> warnings.add(each.message()));
+        return warnings;
+    }
+
+    private boolean discardsRelayLog(HostPort to) {
+        return request.isForced() && !Candidates.canDrain(at(to));
+    }
+
+    private void check(@Nullable HostPort to) {
+        if (cluster.isDemoting()
+                && !Objects.requireNonNull(cluster.reparentOrNull()).isFailover()) {
+            block(Kind.SWITCHOVER_RUNNING, PreflightText.switchoverRunning(Commands.show(cluster.alias())));
+        }
+        if (request.isFailover()) {
+            checkMasterForFailover();
+        } else {
+            checkMasterForSwitchover();
+        }
+        if (to == null) {
+
+            blockers.add(new Blocker(
+                    Kind.NO_CANDIDATE, null, PreflightText.NO_CANDIDATE, request.isFailover() ? forceCommand() : ""));
+            candidates.all().forEach(this::checkReplica);
+        } else {
+            checkCandidate(to);
+        }
+        for (HostPort server : statuses.keySet()) {
+            if (!request.isForced() || server.equals(to)) {
+                checkServer(server, to);
+            }
+        }
+
+        if (request.isFailover() && !request.isForced()) {
+            checkNothingIsLost(to);
+        }
+    }
+
+    private Candidates candidatesFor(Request asked) {
+        return Candidates.forRequest(cluster, view, asked, Candidates.Observations.NONE, millis);
+    }
+
+    private @Nullable HostPort bestCandidate() {
+        return candidates.withFewestDrawbacks(candidates.eligible()).stream()
+                .min(new Ranking(cluster, view).mostCompleteFirst())
+                .orElse(null);
+    }
+
+    /**
+     * The forced failover that would have a candidate; empty if there is none. It overrides more for a server that it
+     * names.
+     */
+    private String forceCommand() {
+        if (!candidatesFor(Request.failover(null, true, "")).eligible().isEmpty()) {
+            return Commands.forceFailover(cluster.alias(), null);
+        }
+        return candidates.all().stream()
+                .filter(each -> candidates.canBeForced(each.server()))
+                .min(Comparator.comparing((Candidate each) -> !candidates.canUseRelayLogOf(each.server()))
+                        .thenComparing(each -> each.has(Kind.NO_PROMOTE)))
+                .map(each -> Commands.forceFailover(cluster.alias(), each.server()))
+                .orElse("");
+    }
+
+    /** Records a blocker of the whole cluster, unless the request ignores it. */
+    public void block(Kind kind, String message) {
+        block(kind, null, message);
+    }
+
+    /** As {@link #block(Kind, String)}, about one server. */
+    public void block(Kind kind, @Nullable HostPort server, String message) {
+        if (!kind.isIgnorable()) {
+            blockers.add(new Blocker(kind, server, message, ""));
+        } else if (!request.ignores(kind)) {
+
+            blockers.add(new Blocker(kind, server, PreflightText.overridable(message, kind, request.isFailover()), ""));
+        }
+    }
+
+    // ---- the master
+
+    private ServerStatus.@Nullable BlockedWrites blockedWrites() {
+        return probedMaster == null ? null : probedMaster.server().blockedWrites();
+    }
+
+    private void checkMasterForSwitchover() {
+        ServerStatus.BlockedWrites blocked = blockedWrites();
+        if (outcome(from).state() == Outcome.State.ERROR) {
+            blockWithoutStatus(from);
+        } else if (!statuses.containsKey(from)) {
+            block(
+                    Kind.MASTER_UNREACHABLE,
+                    PreflightText.masterUnreachable(from, outcome(from).message(), cluster.alias()));
+        } else if (blocked != null) {
+            block(Kind.WRITES_BLOCKED, PreflightText.writesBlocked(from, blocked, cluster.alias()));
+        } else if (!isMasterWritable() && view.isReachable(from)) {
+            block(Kind.MASTER_READ_ONLY, PreflightText.masterReadOnly(from, cluster.alias()));
+        }
+    }
+
+    /** While a failover runs, the stores name no master, so that applications cannot use even a writable one. */
+    private void checkMasterForFailover() {
+        boolean hasError = outcome(from).state() == Outcome.State.ERROR;
+        String error = hasError ? outcome(from).message() : "";
+        boolean isWritable = isMasterWritable() || (hasError && probedMaster != null && probedMaster.writable());
+        if (isWritable && blockedWrites() == null && !cluster.isDemoting()) {
+            block(Kind.MASTER_REACHABLE, PreflightText.masterReachable(from, error, cluster.alias()));
+        } else if (hasError) {
+            block(Kind.POSSIBLE_DATA_LOSS, PreflightText.cannotBeFenced(from, error));
+        }
+    }
+
+    private boolean isMasterWritable() {
+        return at(from).writable();
+    }
+
+    // ---- the replicas
+
+    private void checkCandidate(HostPort to) {
+        if (to.equals(from)) {
+            block(Kind.INVALID_CANDIDATE, PreflightText.alreadyMaster(to));
+        } else if (!monitored.contains(to)) {
+            block(Kind.INVALID_CANDIDATE, PreflightText.unmonitored(to));
+        } else if (!statuses.containsKey(to)) {
+            blockWithoutStatus(to);
+        } else {
+            candidatesFor(request.withCandidate(to)).get(to).ifPresent(this::checkReplica);
+            statuses.forEach((other, its) -> {
+                if (Flavor.isOlder(its.version(), status(to).version())) {
+                    block(Kind.OLDER_VERSION, other, PreflightText.olderVersion(other, to));
+                }
+            });
+        }
+    }
+
+    private void checkReplica(Candidate replica) {
+        HostPort server = replica.server();
+        if (!statuses.containsKey(server)) {
+            blockWithoutStatus(server);
+        } else if (view.isReachable(server)) {
+            replica.blockers().forEach(each -> block(each.kind(), server, server + " " + each.message()));
+        }
+    }
+
+    /** Checks what every server that responds needs, whatever its role. */
+    private void checkServer(HostPort server, @Nullable HostPort to) {
+        ServerStatus status = status(server);
+        if (at(server).state() == ProbeResult.State.OTHER_IDENTITY && !(request.isFailover() && server.equals(from))) {
+            block(
+                    Kind.IDENTITY_CHANGED,
+                    server,
+                    PreflightText.identityChanged(server, Commands.acceptServer(cluster.alias(), server)));
+        }
+        if (!server.equals(to)) {
+            status.replicationBlockers()
+                    .forEach(reason -> block(Candidates.kindOfSettings(status), server, server + " " + reason));
+        }
+        if (isSemiSync() && !status.supportsSemiSync()) {
+            block(Kind.MISSING_PLUGIN, server, PreflightText.missingPlugins(server));
+        }
+    }
+
+    /**
+     * Blocks a switchover that would leave a replica behind.
+     *
+     * @param purged what the {@link #candidate} no longer has in its binary log
+     */
+    public void checkPurged(GtidSet purged) {
+        statuses.forEach((server, status) -> {
+            if (!server.equals(candidate)
+                    && !status.sources().isEmpty()
+                    && !cluster.roles().has(server, RoleState.Flag.ERRANT)
+                    && status.needsAnyOf(purged)) {
+                block(Kind.PURGED_TRANSACTIONS, server, PreflightText.needsPurged(server, candidate));
+            }
+        });
+    }
+
+    // ---- data loss
+
+    /** Whether neither the master nor the semi-sync set can prove that a failover keeps every acknowledged write. */
+    private boolean isLossUnknown() {
+        return request.isFailover()
+                && !Durability.isMasterIntact(cluster, view)
+                && !Replicas.haveEveryAcknowledgedWrite(cluster, view);
+    }
+
+    /** A failover without {@code --force} keeps every transaction that a replica has, or may have. */
+    private void checkNothingIsLost(@Nullable HostPort to) {
+        boolean mayReplaceMaster = blockers.stream().noneMatch(each -> each.kind() == Kind.MASTER_REACHABLE);
+        Replicas.rival(cluster, view, server -> false)
+                .map(rival -> rival.command().isEmpty() && mayReplaceMaster
+                        ? new Blocker(
+                                rival.kind(),
+                                rival.server(),
+                                rival.message(),
+                                Commands.forceFailover(cluster.alias(), null))
+                        : rival)
+                .ifPresent(blockers::add);
+        if (cluster.policy().isLossless() && !cluster.roles().isProtected() && isLossUnknown()) {
+            blockers.add(new Blocker(
+                    Kind.POSSIBLE_DATA_LOSS,
+                    from,
+                    PreflightText.unprotected(from),
+                    Commands.forceFailover(cluster.alias(), to)));
+        }
+        for (HostPort member : cluster.roles().isProtected() && isLossUnknown()
+                ? cluster.roles().members()
+                : List.<HostPort>of()) {
+            if (view.isReachable(member) && !Replicas.isVerified(cluster, member, view)) {
+                blockers.add(new Blocker(
+                        Kind.POSSIBLE_DATA_LOSS,
+                        member,
+                        ReadinessText.mayHaveDiscardedWrites(member),
+                        Commands.forceFailover(cluster.alias(), to)));
+            }
+        }
+        // the CLI names the best candidate, too, once the operator has confirmed it
+        boolean isBest = Objects.equals(to, bestCandidate());
+        for (HostPort server : monitored) {
+            if (Replicas.isOutOfServiceNonMember(cluster, server)) {
+                continue;
+            }
+            if (cluster.roles().has(server, RoleState.Flag.ERRANT) && hasNoLaterWrites(server)) {
+                continue; // no master has had its errant transactions since, and it keeps them
+            }
+            boolean isExempt = server.equals(from) || server.equals(to) || hasNoLaterWrites(server);
+            if (!statuses.containsKey(server) && !isExempt) {
+                block(Kind.POSSIBLE_DATA_LOSS, server, PreflightText.unreachableMayHaveMore(server));
+            }
+            if (to == null
+                    || !view.isReachable(to)
+                    || !view.isReachable(server)
+                    || willHave(to, server)
+                    || isAheadOnlyByOwnWrites(server, to)) {
+                continue;
+            }
+            if (!isBest
+                    || view.reachable().stream()
+                            .noneMatch(donor -> candidates.canPassOn(donor) && willHave(donor, server))) {
+                blockers.add(new Blocker(
+                        Kind.POSSIBLE_DATA_LOSS,
+                        server,
+                        PreflightText.hasMoreThanCandidate(server, to, isBest),
+                        Commands.forceFailover(cluster.alias(), to)));
+            }
+        }
+    }
+
+    /**
+     * Whether a server outside the master's replication tree is ahead only by its own writes. It keeps them, and the
+     * master never had them.
+     */
+    private boolean isAheadOnlyByOwnWrites(HostPort server, HostPort to) {
+        ServerStatus status = status(server);
+        return candidates.has(server, Kind.WRONG_SOURCE)
+                && !cluster.isReparenting()
+                // a replaced master counts only if it is ERRANT: otherwise, the next master had its writes
+                && (!cluster.roles().has(server, RoleState.Flag.REPLACED)
+                        || cluster.roles().has(server, RoleState.Flag.ERRANT))
+                && status.everOriginated()
+                        .contains(status.retrieved().subtract(status(to).retrieved()));
+    }
+
+    /** Whether the log shows that a server has none of the master's writes alone. */
+    private boolean hasNoLaterWrites(HostPort server) {
+        RoleState roles = cluster.roles();
+        return !roles.has(server, RoleState.Flag.MEMBER)
+                && (roles.isProtected() || (roles.has(server, RoleState.Flag.REPLACED) && !cluster.isReparenting()));
+    }
+
+    /** Whether a replica has the transactions of the other server, or is still receiving them from the master. */
+    private boolean willHave(HostPort replica, HostPort other) {
+        return Replicas.contains(at(replica), at(other))
+                || (view.isReachable(from)
+                        && at(replica).receiving()
+                        && from.equals(at(replica).source()));
+    }
+
+    /**
+     * For a failover, how many transactions were seen on the master or a replica that the candidate has not received.
+     */
+    public long lostTransactions() {
+        HostPort to = candidate;
+        if (to == null || !request.isFailover() || !view.isReachable(to)) {
+            return 0;
+        }
+        GtidSet seen = probedMaster == null
+                ? GtidSet.NONE
+                : probedMaster.history().written().executed();
+        for (ProbeResult other : view.servers().values()) {
+            seen = seen.union(other.server().retrieved().subtract(other.errant()));
+        }
+        return seen.subtract(
+                        discardsRelayLog(to)
+                                ? at(to).server().executed()
+                                : at(to).server().retrieved())
+                .size();
+    }
+
+    private ProbeResult at(HostPort server) {
+        return view.get(server);
+    }
+
+    // ---- the reparent
+
+    /** A master that is not writable may have restarted, which turns semi-sync off. */
+    private boolean isSemiSync() {
+        return status(from).isSemiSyncMaster()
+                || (!isMasterWritable() && statuses.values().stream().anyMatch(ServerStatus::isSemiSyncReplica));
+    }
+
+    /** The operation to begin; null if there is no candidate. */
+    public @Nullable Reparent reparent() {
+        HostPort to = candidate;
+        if (to == null) {
+            return null;
+        }
+        SemiSync semiSync = semiSync(to);
+        Reparent reparent = Reparent.of(
+                request.kind(),
+                from,
+                request.isFailover() && request.candidate() == null ? from : to,
+                new Reparent.Baseline(
+                        semiSync,
+                        cluster.policy().maxDataLossMillis() > 0 || semiSync.timeoutMillis() < ServerStatus.DAY_MILLIS,
+                        request.isFailover()
+                                ? view.reachable().stream()
+                                        .filter(statuses::containsKey)
+                                        .toList()
+                                : List.of(),
+                        Replicas.runningReceivers(cluster, view),
+                        Replicas.runningAppliers(view),
+                        ""),
+                request.reason());
+        reparent = discardsRelayLog(to) ? reparent.with(Reparent.Fact.DISCARDS_RELAY_LOG) : reparent;
+        return request.skipsHooks()
+                ? reparent.with(Reparent.Fact.SKIPS_HOOKS)
+                        .with(List.of(new Step(millis, Step.Type.HOOK, TimelineText.HOOKS_SKIPPED)))
+                : reparent;
+    }
+
+    private SemiSync semiSync(HostPort to) {
+        Reparent last = cluster.reparentOrNull();
+        if (last != null && cluster.isChangingMaster()) {
+            return last.baseline().semiSync(); // it has turned semi-sync off on the replicas
+        }
+        if (cluster.policy().isLossless()) {
+            return cluster.semiSync();
+        }
+        ServerStatus master = status(from);
+        ServerStatus settings = master.isSemiSyncMaster() ? master : statuses.getOrDefault(to, master);
+        return Replicas.semiSync(cluster, view, isSemiSync() ? settings : null);
+    }
+
+    private Outcome<ServerStatus> outcome(HostPort server) {
+        return Objects.requireNonNull(outcomes.get(server));
+    }
+
+    private ServerStatus status(HostPort server) {
+        return statuses.getOrDefault(server, ServerStatus.UNKNOWN);
+    }
+
+    private void blockWithoutStatus(HostPort server) {
+        if (Replicas.isOutOfServiceNonMember(cluster, server)) {
+            block(Kind.OUT_OF_SERVICE, server, server + " " + RebuildText.outOfService(cluster.roles(), server));
+            return;
+        }
+        block(
+                outcome(server).cause() == Outcome.Cause.UNSUPPORTED_VERSION
+                        ? Kind.UNSUPPORTED_VERSION
+                        : Kind.PROBE_FAILED,
+                PreflightText.probeFailed(server, outcome(server).message()));
+    }
+}

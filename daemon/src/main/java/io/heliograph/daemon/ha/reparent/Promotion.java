@@ -1,0 +1,212 @@
+package io.heliograph.daemon.ha.reparent;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ServerClauses;
+import io.heliograph.daemon.ha.explain.TimelineText;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.plan.Action;
+import io.heliograph.daemon.ha.roles.Roles;
+import io.heliograph.daemon.ha.topology.Durability;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * The phases that switchover and failover share: makes the published master writable, once, and ends the reparent when
+ * {@link Roles} has repointed the reachable servers.
+ */
+final class Promotion {
+
+    private final Round round;
+    private final RegisteredCluster cluster;
+    private final Reparent reparent;
+    private final Attempt attempt;
+    private final HostPort master;
+
+    Promotion(Round round) {
+        this.round = round;
+        this.cluster = round.cluster();
+        this.reparent = round.reparent();
+        this.attempt = round.attempt();
+        this.master = cluster.master().address();
+    }
+
+    /**
+     * @param reconciling what {@link Roles} does or waits for in this round, including the protection; empty once it
+     *     has finished
+     */
+    List<Action> next(List<Action> reconciling) {
+        return reparent.phase() == Reparent.Phase.PROMOTING
+                ? Action.firstOf(
+                        this::awaitMaster,
+                        this::finishPromotion,
+                        this::checkForRival,
+                        this::checkForLostTransactions,
+                        this::fenceOldMaster,
+                        this::promoteMaster)
+                : complete(reconciling.isEmpty() && round.at(master).writable() && !isAnyServerBusy());
+    }
+
+    // ---- promoting
+
+    private List<Action> awaitMaster() {
+        return round.isReachable(master)
+                ? List.of()
+                : Action.await(
+                        master, ServerClauses.PUBLISHED_BUT_UNREACHABLE, Commands.forceFailover(cluster.alias(), null));
+    }
+
+    private List<Action> finishPromotion() {
+        return round.at(master).writable() && round.at(master).source() == null
+                ? List.of(new Action.Enter(Reparent.Phase.REPOINTING, TimelineText.acceptsWrites(master)))
+                : List.of();
+    }
+
+    private List<Action> checkForRival() {
+        return Replicas.rival(cluster, round.view(), this::mayFence).<Action>map(Action.Wait::new).stream()
+                .toList();
+    }
+
+    /**
+     * The new master may have accepted writes between two probes, and then crashed and truncated them. If it accepted
+     * writes again, it would reuse those GTIDs, and a replica that has them would differ unnoticed.
+     */
+    private List<Action> checkForLostTransactions() {
+        if (Durability.mayHaveLostCommits(cluster, round.view())
+                && cluster.policy().isAutomatic()) {
+            return Action.await(
+                    master, ServerClauses.MAY_HAVE_LOST_COMMITS, Commands.forceFailover(cluster.alias(), null));
+        }
+        ServerStatus status = round.at(master).server();
+        return round.servers().stream()
+                .filter(server -> reparent.kind() != Reparent.Kind.FORCED_FAILOVER
+                        && master.equals(round.at(server).source())
+                        && !cluster.roles().has(server, Flag.ERRANT))
+                .filter(server -> !status.allTransactions()
+                        .contains(round.at(server)
+                                .server()
+                                .retrieved()
+                                .subtract(round.at(server).errant())
+                                .of(status.id())))
+                .findFirst()
+                .map(server -> Action.await(
+                        master,
+                        ServerClauses.hasLostWhatItSent(server),
+                        Commands.forceFailover(cluster.alias(), server)))
+                .orElse(List.of());
+    }
+
+    /** The old master of a failover can return at any moment. */
+    private List<Action> fenceOldMaster() {
+        if (attempt.beingFenced != null && !round.hasTakenLongerThan(Attempt.TIMEOUT)) {
+            return Action.await(attempt.beingFenced, ServerClauses.BEING_FENCED, "");
+        }
+        return round.hasTakenLongerThan(Attempt.TIMEOUT) && reparent.semiSync().requiredAcks() > 0
+                ? List.of() // stop trying: without replicas, the old master's commits get no ACK
+                : round.servers().stream()
+                        .filter(server -> !server.equals(master) && Replicas.isPromoted(round.at(server)))
+                        .flatMap(server -> Action.run(server, new Operation.Fence()).stream())
+                        .toList();
+    }
+
+    private List<Action> promoteMaster() {
+        SemiSync semiSync = semiSync();
+        Operation<?> promote = new Operation.Promote(semiSync.requiredAcks(), semiSync.timeoutMillis());
+        return Stream.concat(Action.run(master, promote).stream(), round.roles().repointing().stream())
+                .toList();
+    }
+
+    private SemiSync semiSync() {
+        if (cluster.policy().isLossless()) {
+            return cluster.roles().protection() == RoleState.Protection.COMMITTING_ALONE
+                    ? SemiSync.NONE
+                    : cluster.semiSync();
+        }
+        // a missing plugin must not keep an asynchronous cluster without a master
+        return reparent.baseline().isAsynchronous()
+                        && !round.at(master).server().supportsSemiSync()
+                ? SemiSync.NONE
+                : reparent.baseline().semiSync();
+    }
+
+    /** Heliograph fences the masters that it has replaced, but never a server that an operator has promoted. */
+    private boolean mayFence(HostPort server) {
+        return reparent.kind() == Reparent.Kind.FORCED_FAILOVER
+                || reparent.earlierMasters().contains(server)
+                || (server.equals(reparent.from()) && reparent.isFailover());
+    }
+
+    // ---- repointing
+
+    /**
+     * Whether a server that is to be repointed has missed this round although it is alive, most likely because it is
+     * being repointed.
+     */
+    private boolean isAnyServerBusy() {
+        return cluster.roles().all(Flag.REJOIN).stream()
+                .anyMatch(server -> round.at(server).state() == ProbeResult.State.UNREACHABLE
+                        && round.probes().isReachable(server));
+    }
+
+    /** Whatever is left after {@link Attempt#TIMEOUT} stays pending in the {@link RoleState}. */
+    private List<Action> complete(boolean isSettled) {
+        attempt.repointing.observe(round.sample(), true);
+        boolean isOverdue = attempt.repointing.heldFor(Attempt.TIMEOUT);
+        List<Action> hook =
+                round.at(master).writable() || isOverdue ? attempt.hooks().postPromote(reparent) : List.of();
+        return hook.isEmpty() && (isSettled || isOverdue)
+                ? List.of(new Action.Enter(Reparent.Phase.DONE, describeEnd()))
+                : hook;
+    }
+
+    private String describeEnd() {
+        Map<String, List<String>> byOutcome = new LinkedHashMap<>();
+        round.servers().stream()
+                .filter(server -> !server.equals(master) && !round.view().isAlias(server))
+                .forEach(server -> outcome(server).ifPresent(text -> byOutcome
+                        .computeIfAbsent(text, unused -> new ArrayList<>())
+                        .add(server.toString())));
+        List<String> parts = new ArrayList<>();
+        byOutcome.forEach((text, servers) -> parts.add(text + ": " + String.join(", ", servers)));
+        if (parts.isEmpty()) {
+            parts.add(TimelineText.allReplicate(master));
+        }
+        String hookFailure = attempt.hooks().progress(reparent).postPromoteFailure();
+        if (hookFailure != null && !hookFailure.isEmpty()) {
+            parts.add(hookFailure);
+        }
+        return String.join("; ", parts);
+    }
+
+    /** Empty for a server that this round has seen to replicate from the master. */
+    private Optional<String> outcome(HostPort server) {
+        ProbeResult replica = round.at(server);
+        if (cluster.roles().isOutOfService(server)) {
+            return Optional.of(TimelineText.OUT_OF_SERVICE);
+        } else if (cluster.roles().has(server, Flag.ERRANT)) {
+            return Optional.of(TimelineText.NOT_REPOINTED_ERRANT);
+        } else if (!replica.isReachable()) {
+            return Optional.of(
+                    cluster.roles().has(server, Flag.REJOIN) ? TimelineText.REPOINTED_ON_RETURN : "unreachable");
+        } else if (cluster.roles().has(server, Flag.NEEDS_PURGED)) {
+            return Optional.of(TimelineText.repointedAfterPurged(master));
+        } else if (!Replicas.isDownstreamOf(server, master, round.view())) {
+            return Optional.of(TimelineText.NOT_REPOINTED);
+        } else if (!replica.server().isReplicating()) {
+            return Optional.of(TimelineText.REPLICATION_STOPPED);
+        }
+        return replica.receiving() ? Optional.empty() : Optional.of(TimelineText.NOT_CONNECTED);
+    }
+}

@@ -1,0 +1,139 @@
+package io.heliograph.daemon.ha.reparent;
+
+import io.heliograph.command.Step;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ServerClauses;
+import io.heliograph.daemon.ha.explain.TimelineText;
+import io.heliograph.daemon.ha.plan.Action;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The first phase of a switchover: demotes the master, and publishes the candidate once it has applied every
+ * transaction.
+ */
+final class Switchover {
+
+    /** The master is demoted only when the candidate is at most this many transactions behind. */
+    private static final int MAX_BACKLOG = 50;
+    /** A master that is unreachable for this long has died: the switchover ends, so that a failover can begin. */
+    private static final Duration DEAD_MASTER_DELAY = Duration.ofSeconds(3);
+    /**
+     * The demoted master's GTID set must stay unchanged this long: MariaDB lets privileged users bypass
+     * {@code read_only}.
+     */
+    private static final Duration DEMOTION_QUIET_PERIOD = Duration.ofMillis(50);
+
+    private final Round round;
+    private final Attempt attempt;
+    private final HostPort master;
+    private final HostPort candidate;
+
+    Switchover(Round round) {
+        this.round = round;
+        this.attempt = round.attempt();
+        this.master = round.reparent().from();
+        this.candidate = round.reparent().to();
+    }
+
+    List<Action> next() {
+        return Action.firstOf(
+                this::rollBackIfFailed,
+                this::checkServers,
+                () -> attempt.hooks().preFailover(round, candidate),
+                this::demoteMaster,
+                this::awaitCatchUp,
+                this::awaitQuietMaster,
+                () -> attempt.hooks().prePromote(round, candidate),
+                this::publishCandidate);
+    }
+
+    private List<Action> rollBackIfFailed() {
+        attempt.oldMasterUnreachable.observe(round.sample(), !round.isReachable(master));
+        if (!attempt.rollbackCause.isEmpty()) {
+            return round.rollBack(attempt.rollbackCause);
+        }
+        return round.hasTakenLongerThan(Attempt.TIMEOUT) || attempt.oldMasterUnreachable.heldFor(DEAD_MASTER_DELAY)
+                ? round.rollBack(attempt.lastWait())
+                : List.of();
+    }
+
+    private List<Action> checkServers() {
+        if (!round.isReachable(master) || !round.isReachable(candidate)) {
+            return Action.await(round.isReachable(master) ? candidate : master, ServerClauses.UNREACHABLE, abort());
+        }
+        // checked in every round: the candidate can inherit them from an intermediate master at any time
+        GtidSet errant = round.at(candidate).errant();
+        if (errant.isEmpty()) {
+            return List.of();
+        }
+        String problem = ServerClauses.errant(errant);
+        return round.at(master).writable()
+                ? Action.await(candidate, problem, abort())
+                : round.rollBack(candidate + " " + problem);
+    }
+
+    /**
+     * First proves that the candidate applies the master's transactions: a dead connection or a backup lock would
+     * prolong the outage.
+     */
+    private List<Action> demoteMaster() {
+        if (!round.at(master).writable()) {
+            return List.of();
+        }
+        GtidSet applied = round.at(candidate).server().executed();
+        if (round.at(master).server().executed().subtract(applied).size() > MAX_BACKLOG) {
+            return Action.await(candidate, ServerClauses.TOO_MUCH_LAG, abort());
+        }
+        if (attempt.marker == null) {
+            return Action.run(master, new Operation.WriteMarker());
+        }
+        return applied.contains(attempt.marker)
+                ? Action.run(master, new Operation.Demote())
+                : Action.await(candidate, ServerClauses.MARKER_NOT_APPLIED, abort());
+    }
+
+    private List<Action> awaitCatchUp() {
+        return round.at(candidate)
+                        .server()
+                        .executed()
+                        .contains(round.at(master).server().executed())
+                ? List.of()
+                : Action.await(candidate, ServerClauses.APPLYING_LAST_TRANSACTIONS, abort());
+    }
+
+    private List<Action> awaitQuietMaster() {
+        ServerStatus status = round.at(master).server();
+        if (!status.flavor().canBypassReadOnly()) {
+            return List.of();
+        }
+        if (attempt.demotedGtids == null) {
+            attempt.demotedGtids = status.executed();
+        }
+        if (!attempt.demotedGtids.contains(status.executed())) {
+            return round.rollBack(Attempt.privilegedWriter(TimelineText.ANY_CLIENT, master));
+        }
+        attempt.oldMasterQuiet.observe(round.sample(), true);
+        // a commit counts only if two checks see it
+        return attempt.clientChecks >= 2 && attempt.oldMasterQuiet.heldFor(DEMOTION_QUIET_PERIOD)
+                ? List.of()
+                : Action.run(master, new Operation.FindCommittingClient());
+    }
+
+    private List<Action> publishCandidate() {
+        return round.publish(
+                candidate,
+                round.reparent().reason(),
+                List.of(
+                        round.fencedStep(),
+                        round.step(Step.Type.CANDIDATE_CHOSEN, TimelineText.caughtUp(candidate, master))));
+    }
+
+    private String abort() {
+        return Commands.abort(round.cluster().alias());
+    }
+}

@@ -1,0 +1,86 @@
+package io.heliograph.daemon.ha.roles;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.PreflightText;
+import io.heliograph.daemon.ha.explain.ReadinessText;
+import io.heliograph.daemon.ha.explain.RebuildText;
+import io.heliograph.daemon.ha.explain.ServerClauses;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Blocker.Kind;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.topology.ErrantTransactions;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.Optional;
+
+/**
+ * Decides whether {@code heliograph rejoin} may attach a server. {@link Roles} attaches it, and compares the GTID sets
+ * again.
+ */
+public final class RejoinCheck {
+
+    private RejoinCheck() {}
+
+    /**
+     * Returns why the server cannot rejoin; empty if it can.
+     *
+     * @param view the servers as just read
+     * @param server one of the monitored servers
+     */
+    public static Optional<Blocker> blocker(RegisteredCluster cluster, ClusterView view, HostPort server) {
+        HostPort master = cluster.master().address();
+        ProbeResult probe = view.get(server);
+        ServerStatus status = probe.server();
+        if (server.equals(master)) {
+            return blocker(Kind.INVALID_CANDIDATE, server, ServerClauses.IS_MASTER);
+        } else if (cluster.roles().isOutOfService(server)) {
+            return blocker(Kind.OUT_OF_SERVICE, server, RebuildText.cannotRejoin(cluster, server));
+        } else if (cluster.isChangingMaster()) {
+            return Optional.of(new Blocker(Kind.WAITING, ReadinessText.REPARENT_RUNNING));
+        } else if (!view.get(master).writable()) {
+            return blocker(
+                    view.isReachable(master) ? Kind.MASTER_READ_ONLY : Kind.MASTER_UNREACHABLE,
+                    master,
+                    ServerClauses.MASTER_NOT_WRITABLE);
+        } else if (probe.state() == ProbeResult.State.OTHER_IDENTITY) {
+            return Optional.of(new Blocker(
+                    Kind.IDENTITY_CHANGED,
+                    server,
+                    PreflightText.mustAcceptFirst(server),
+                    Commands.acceptServer(cluster.alias(), server)));
+        } else if (!probe.isReachable()) {
+            return blocker(Kind.PROBE_FAILED, server, ServerClauses.cannotBeProbed(probe.note()));
+        } else if (probe.writable()) {
+            return Optional.of(new Blocker(
+                    Kind.SPLIT_BRAIN, server, PreflightText.writable(server), Commands.makeReadOnly(server)));
+        } else if (probe.isConnected()) {
+            return blocker(Kind.WRONG_SOURCE, server, ServerClauses.alreadyReplicates(probe.source()));
+        } else if (!status.replicationBlockers().isEmpty()) {
+            return blocker(
+                    Kind.REPLICATION_SETTINGS,
+                    server,
+                    status.replicationBlockers().get(0));
+        }
+        GtidSet errant = status.retrieved()
+                .subtract(view.get(master).server().executed())
+                .union(ErrantTransactions.ambiguousOn(cluster.roles(), server, status));
+        if (!errant.isEmpty()) {
+            return blocker(Kind.ERRANT_TRANSACTIONS, server, ServerClauses.cannotRejoin(master, errant));
+        }
+        GtidSet own = status.ownMissingFrom(view.get(master).server());
+        return own.isEmpty()
+                ? Optional.empty()
+                : Optional.of(new Blocker(
+                        Kind.ERRANT_TRANSACTIONS,
+                        server,
+                        server + " " + ServerClauses.wouldSkipOwnTransactions(own),
+                        Commands.rebuild(cluster.alias(), server)));
+    }
+
+    private static Optional<Blocker> blocker(Kind kind, HostPort server, String text) {
+        return Optional.of(Blocker.about(kind, server, text));
+    }
+}

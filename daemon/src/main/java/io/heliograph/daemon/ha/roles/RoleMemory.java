@@ -1,0 +1,350 @@
+package io.heliograph.daemon.ha.roles;
+
+import io.heliograph.command.RoleState;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.Now;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.Streak;
+import io.heliograph.daemon.ha.plan.Action;
+import io.heliograph.daemon.ha.rebuild.RebuildMemory;
+import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one node remembers for {@link Roles} between two rounds: for how long things have been true, and what its own
+ * operations have returned. Losing it only delays the next step; whatever safety needs is in the {@link RoleState}.
+ */
+public final class RoleMemory {
+
+    /** Commits hang if some wait for an ACK, and the master's position has not changed for this long. */
+    static final Duration HUNG_AFTER = Duration.ofMillis(900);
+
+    /** An ACK for a transaction that a replica has received arrives within this time, or never. */
+    private static final Duration ACK_LATENCY = Duration.ofMillis(400);
+
+    /** A master notices within two heartbeats that a replica has disconnected. */
+    private static final Duration UNKNOWN_CLIENT_GRACE = Duration.ofSeconds(5);
+
+    /** A replica that lacks older transactions would delay every commit that waits for its ACK. */
+    private static final Duration MAX_RECEIVER_LAG = Duration.ofMillis(1_200);
+
+    /** Between two restarts of a receiver for the same reason. */
+    private static final Duration RESTART_INTERVAL = Duration.ofSeconds(10);
+
+    /**
+     * After a marker has got no ACK, the master keeps committing alone for this long: each attempt blocks writes again.
+     */
+    private static final Duration MARKER_BACKOFF = Duration.ofSeconds(20);
+
+    /** The last attempt to restart a replica's receiver; {@code run} identifies the server's process. */
+    private record Restart(Operation<?> operation, String runId, Moment at) {}
+
+    /** What the leader has done in one term, since one reparent. */
+    private static final class Work {
+        private final Set<HostPort> startedReceivers = new HashSet<>();
+        private final Set<HostPort> startedAppliers = new HashSet<>();
+        private final Map<HostPort, Moment> rejoiningSince = new HashMap<>();
+        private final Map<HostPort, Restart> restarts = new HashMap<>();
+        private final Map<HostPort, ServerStatus> lastRead = new HashMap<>();
+        private final Deque<Sample<GtidSet>> positions = new ArrayDeque<>();
+        private final Streak receivedCommitsHang = new Streak();
+        private SemiSyncSet.@Nullable Claim claim;
+        private @Nullable GtidSet marker;
+        private @Nullable Moment markerHungAt;
+        private boolean hasMarkerHung;
+        private @Nullable Set<String> disabledEvents;
+        private boolean hasUnknownEvents;
+        private boolean hasEnabledEvents;
+    }
+
+    private final PurgedGtids purged = new PurgedGtids();
+
+    private final RebuildMemory rebuilds = new RebuildMemory();
+    private Work work = new Work();
+
+    /** The replicas that had enabled scheduled events when those were last read. */
+    private final Set<HostPort> runningEvents = new HashSet<>();
+
+    /** The master has too few semi-sync replicas, or commits wait while its {@link #position} stands still. */
+    private Streak lacksAcks = new Streak();
+
+    private GtidSet position = GtidSet.NONE;
+    private final Streak unknownClients = new Streak();
+
+    /** When each receiver was last seen connected or stopped. */
+    private final Map<HostPort, Moment> notConnectingAt = new HashMap<>();
+
+    /** For each stopped receiver, the longest time for which it can have tried to connect. */
+    private final Map<HostPort, Duration> triedFor = new HashMap<>();
+
+    public PurgedGtids purged() {
+        return purged;
+    }
+
+    public RebuildMemory rebuilds() {
+        return rebuilds;
+    }
+
+    // ---- inputs
+
+    /** Call when the term, the master or the reparent has changed. */
+    public void forgetWork() {
+        work = new Work();
+    }
+
+    /**
+     * Call on every node, for each successful periodic probe.
+     *
+     * @param probes includes that probe
+     */
+    public void observeProbe(
+            RegisteredCluster cluster, HostPort server, Sample<ServerStatus> probe, Supplier<ClusterView> probes) {
+        if (server.equals(cluster.master().address())) {
+            observeMaster(probe);
+            unknownClients.observe(
+                    probe, cluster.roles().isProtected() && SemiSyncReplicas.hasUnknownClients(cluster, probes.get()));
+            return;
+        }
+        boolean isStarted = probe.value().sources().stream().anyMatch(ServerStatus.Source::isStarted);
+        Moment before =
+                isStarted && probe.value().received().isEmpty() ? null : notConnectingAt.put(server, probe.sent());
+        if (isStarted) {
+            triedFor.remove(server);
+        } else if (before != null) {
+            triedFor.putIfAbsent(server, probe.received().since(before));
+        }
+    }
+
+    private void observeMaster(Sample<ServerStatus> probe) {
+        ServerStatus master = probe.value();
+        if (!master.position().equals(position) && !master.lacksSemiSyncClients()) {
+            lacksAcks = new Streak();
+        }
+        position = master.position();
+        lacksAcks.observe(
+                probe,
+                master.isWritable()
+                        && master.isSemiSyncMaster()
+                        && (master.waitingCommits() > 0 || master.lacksSemiSyncClients()));
+    }
+
+    /** Call on the leader, before {@link Roles} gets these locked reads. */
+    public void observeRound(RegisteredCluster cluster, Sample<ClusterView> reads, ClusterView probes, Now now) {
+        ClusterView view = reads.value();
+        RoleState state = cluster.roles();
+        work.startedReceivers.retainAll(state.all(Flag.START_RECEIVER));
+        work.startedAppliers.retainAll(state.all(Flag.START_APPLIER));
+        work.rejoiningSince.keySet().retainAll(state.all(Flag.REJOIN));
+        for (HostPort server : view.reachable()) {
+            work.lastRead.put(server, view.get(server).server());
+            if (state.has(server, Flag.REJOIN)) {
+                work.rejoiningSince.putIfAbsent(server, reads.received());
+            }
+        }
+        ProbeResult master = view.get(cluster.master().address());
+        if (!master.isReachable()) {
+            return;
+        }
+        observeMaster(reads.with(master.server()));
+        work.positions.removeIf(each -> reads.sent().isAfter(each.sent().plus(MAX_RECEIVER_LAG)));
+        work.positions.add(reads.with(master.server().executed()));
+        SemiSyncSet semiSync = new SemiSyncSet(cluster, view, probes, this, now);
+        work.receivedCommitsHang.observe(reads, semiSync.hasReceivedHungCommits());
+        if (!semiSync.claim().equals(work.claim)) {
+            work.claim = semiSync.claim();
+            work.marker = null;
+        }
+    }
+
+    /** Call with the result of every operation of the leader. There is at most one in flight on each server. */
+    public void completed(Action.Run run, Sample<? extends Outcome<?>> result) {
+        Operation<?> operation = run.operation();
+        HostPort server = run.server();
+        Outcome.State outcome = result.value().state();
+        Object value = result.value().value();
+        ServerStatus before = work.lastRead.getOrDefault(server, ServerStatus.UNKNOWN);
+        if (operation instanceof Operation.ConfigureReplica
+                || operation instanceof Operation.Repoint
+                || operation instanceof Operation.StopReceiver) {
+            work.startedReceivers.remove(server);
+            work.startedAppliers.remove(server);
+        }
+        boolean isRestart = operation instanceof Operation.ConfigureReplica
+                || operation instanceof Operation.StartReceiver
+                || operation instanceof Operation.AdmitReceiver;
+        if (isRestart && (outcome == Outcome.State.OK || outcome == Outcome.State.ERROR)) {
+            work.restarts.put(server, new Restart(operation, before.runId(), result.received()));
+        }
+        if (operation instanceof Operation.WriteMarker) {
+            // the claim cannot have changed: no round reads a server while an operation runs on it
+            work.marker = (GtidSet) value;
+            boolean hasHung = outcome == Outcome.State.ERROR;
+            // back off after a hung marker, except the first time that it queued behind commits which already waited
+            work.markerHungAt =
+                    hasHung && (before.waitingCommits() == 0 || work.hasMarkerHung) ? result.received() : null;
+            work.hasMarkerHung = hasHung;
+        } else if (operation instanceof Operation.DisableEvents) {
+            runningEvents.remove(server); // after a failure, the next read finds them again
+        } else if (value == null) {
+            return;
+        } else if (operation instanceof Operation.StopClone) {
+            rebuilds.stoppedClone(server, result.received());
+        } else if (operation instanceof Operation.Repoint repoint) {
+            work.rejoiningSince.put(server, result.received());
+            started(server, repoint.startsReceiver(), repoint.startsApplier());
+        } else if (operation instanceof Operation.ConfigureReplica) {
+            before.sources().forEach(source -> started(server, source.isStarted(), source.isApplying()));
+        } else if (operation instanceof Operation.EnableEvents) {
+            work.hasEnabledEvents = (Boolean) value;
+            work.hasUnknownEvents = !work.hasEnabledEvents;
+        } else if (operation instanceof Operation.Promote
+                || operation instanceof Operation.SetSemiSync
+                || operation instanceof Operation.ConfigureMaster) {
+            lacksAcks = new Streak();
+        } else {
+            started(server, operation instanceof Operation.StartReceiver, operation instanceof Operation.StartApplier);
+        }
+    }
+
+    private void started(HostPort server, boolean receiver, boolean applier) {
+        if (receiver) {
+            work.startedReceivers.add(server);
+        }
+        if (applier) {
+            work.startedAppliers.add(server);
+        }
+    }
+
+    /** @param events those that the operator had disabled on the old master, as {@code schema.name} */
+    public void setDisabledEvents(Set<String> events) {
+        work.disabledEvents = events;
+    }
+
+    public void setRunsEvents(HostPort replica, boolean runsEvents) {
+        if (runsEvents) {
+            runningEvents.add(replica);
+        } else {
+            runningEvents.remove(replica);
+        }
+    }
+
+    // ---- the master
+
+    boolean hasLackedAcksFor(Duration duration) {
+        return lacksAcks.heldFor(duration);
+    }
+
+    boolean haveReceivedCommitsHung() {
+        return work.receivedCommitsHang.heldFor(ACK_LATENCY);
+    }
+
+    /** Whether {@link SemiSyncReplicas#hasUnknownClients} has held for {@link #UNKNOWN_CLIENT_GRACE}. */
+    boolean hasHadUnknownClients() {
+        return unknownClients.heldFor(UNKNOWN_CLIENT_GRACE);
+    }
+
+    /** What the master had executed at most {@link #MAX_RECEIVER_LAG} ago. */
+    GtidSet recentPosition() {
+        return work.positions.isEmpty()
+                ? GtidSet.NONE
+                : work.positions.getFirst().value();
+    }
+
+    /**
+     * The master's GTID set after a marker, if every round that has read the master since before that marker found this
+     * claim true.
+     */
+    Optional<GtidSet> marker(SemiSyncSet.Claim claim) {
+        return Optional.ofNullable(work.marker).filter(unused -> claim.equals(work.claim));
+    }
+
+    boolean hasMarkerJustHung(Moment now) {
+        return work.markerHungAt != null && !now.isAfter(work.markerHungAt.plus(MARKER_BACKOFF));
+    }
+
+    @Nullable
+    Set<String> disabledEvents() {
+        return work.disabledEvents;
+    }
+
+    /** Whether the master has replicated events, and only the old master knows which of them to enable. */
+    boolean hasUnknownEvents() {
+        return work.hasUnknownEvents;
+    }
+
+    boolean hasEnabledEvents() {
+        return work.hasEnabledEvents;
+    }
+
+    // ---- the replicas
+
+    /**
+     * Whether this leader has started the receiver. It may have ended again, with an error or by the operator's hand.
+     */
+    boolean hasStartedReceiver(HostPort server) {
+        return work.startedReceivers.contains(server);
+    }
+
+    boolean runsEvents(HostPort server) {
+        return runningEvents.contains(server);
+    }
+
+    boolean hasStartedApplier(HostPort server) {
+        return work.startedAppliers.contains(server);
+    }
+
+    /** The time since a server was repointed or, before that, first seen to need it. */
+    Duration rejoinTime(HostPort server, Moment now) {
+        return now.since(work.rejoiningSince.getOrDefault(server, now));
+    }
+
+    /** Whether a periodic probe can be older than the last restart of the server's receiver. */
+    boolean hasJustRestarted(HostPort server, Moment now) {
+        Restart last = work.restarts.get(server);
+        return last != null && !now.isAfter(last.at.plus(ClusterView.FRESH));
+    }
+
+    /**
+     * Whether this restart has just been tried on the same process, so that repeating it would only interrupt
+     * replication.
+     */
+    boolean hasJustTried(HostPort server, ServerStatus status, Operation<?> restart, Moment now) {
+        Restart last = work.restarts.get(server);
+        return last != null
+                && last.operation.equals(restart)
+                && last.runId.equals(status.runId())
+                && !now.isAfter(last.at.plus(RESTART_INTERVAL));
+    }
+
+    /**
+     * Whether a receiver has used up its attempts to connect, and is due for a restart. One that an operator has
+     * stopped between two attempts reports the same error: see {@link ServerStatus.Source#hasUsedUpRetries}.
+     */
+    boolean hasReceiverGivenUp(HostPort server, ServerStatus status, Moment now) {
+        List<ServerStatus.Source> sources = status.sources();
+        return sources.size() == 1
+                // otherwise an operator has stopped replication, and MariaDB would discard the relay log
+                && sources.get(0).isApplying()
+                && sources.get(0).hasUsedUpRetries(triedFor.getOrDefault(server, Duration.ZERO))
+                && !hasJustTried(server, status, new Operation.StartReceiver(), now);
+    }
+}

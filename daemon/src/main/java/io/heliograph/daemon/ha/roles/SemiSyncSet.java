@@ -1,0 +1,422 @@
+package io.heliograph.daemon.ha.roles;
+
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.RoleState;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.RoleState.Protection;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.Operation.Acks;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Now;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.plan.Action;
+import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * The part of {@link Roles} that keeps the invariant of {@link RoleState}, and keeps commits flowing. Patroni's
+ * synchronous mode orders its changes in the same way.
+ *
+ * <ul>
+ *   <li><b>Enter:</b> the log first, the ACKs second.
+ *   <li><b>Leave:</b> first a proof that the server sends no more ACKs; then enough other members receive a marker
+ *       transaction that was written after that proof; the log last. So no server leaves while the master is
+ *       unreachable.
+ *   <li><b>Commit alone:</b> the log first, then semi-sync goes off. The master's own timeout stays a day, so that a
+ *       master which the leader cannot reach always blocks.
+ *   <li><b>Protect:</b> semi-sync is enabled, enough members receive a marker, and with it every earlier commit; the
+ *       log last.
+ * </ul>
+ */
+public final class SemiSyncSet {
+
+    /**
+     * What was true before a marker was written, and what its arrival therefore proves.
+     *
+     * @param version of the {@link RoleState}
+     * @param protects whether every later commit waits for the ACKs of members
+     * @param leaving members that send no ACKs
+     */
+    record Claim(long version, boolean protects, List<HostPort> leaving) {}
+
+    private final RegisteredCluster cluster;
+    private final FailoverPolicy policy;
+    private final RoleState state;
+    private final ClusterView view;
+    private final ClusterView probes;
+    private final RoleMemory memory;
+    private final Now now;
+    private final HostPort master;
+    /** The master's status. */
+    private final ServerStatus source;
+
+    public SemiSyncSet(RegisteredCluster cluster, ClusterView view, ClusterView probes, RoleMemory memory, Now now) {
+        this.cluster = cluster;
+        this.policy = cluster.policy();
+        this.state = cluster.roles();
+        this.view = view;
+        this.probes = probes;
+        this.memory = memory;
+        this.now = now;
+        this.master = cluster.master().address();
+        this.source = view.get(master).server();
+    }
+
+    // ---- entering
+
+    /**
+     * Admits the replicas that are to send ACKs, and those that do so already.
+     *
+     * @param mayRejoin whether a server that is to be repointed can be repointed now
+     */
+    RoleState withMembers(RoleState current, Predicate<HostPort> mayRejoin) {
+        RoleState next = current;
+        for (HostPort server : policy.isLossless() ? replicas().toList() : List.<HostPort>of()) {
+            ProbeResult replica = view.get(server);
+            next = next.without(server, Flag.DECLARED_STOPPED);
+            next = isDirect(server) ? next.withFormerSources(server, List.of()) : next;
+            boolean willReceive = next.has(server, Flag.REJOIN)
+                    ? next.has(server, Flag.START_RECEIVER) && mayRejoin.test(server)
+                    : isDirect(server) && replica.server().isReplicating();
+            if (next.has(server, Flag.MEMBER)) {
+                continue;
+            }
+            if (isDirect(server) && replica.server().maySendAcks()) {
+                // a non-member that sends ACKs can have the only copy of a write: add it, and end the protection
+                next = next.with(server, Flag.MEMBER, Flag.UNVERIFIED).unprotected();
+            } else if (willReceive && isAdmissible(cluster, next, server, view, now.millis())) {
+                next = next.with(server, Flag.MEMBER);
+            }
+        }
+        return withoutSpentDeclarations(withoutIrreplaceableRecipients(next));
+    }
+
+    /**
+     * A member that is to be rebuilt cannot wait for a marker that no other member would receive. The protection ends
+     * instead.
+     */
+    private RoleState withoutIrreplaceableRecipients(RoleState current) {
+        RoleState next = current;
+        for (HostPort server : state.members()) {
+            if (state.isHeldByRebuild(server) && hasStoppedAcks(server) && !isEnough(acknowledging())) {
+                next = next.without(server, Flag.MEMBER, Flag.UNVERIFIED).unprotected();
+            }
+        }
+        return next;
+    }
+
+    /**
+     * Once the master no longer counts a server that has left the set, its declaration must not explain another client.
+     */
+    private RoleState withoutSpentDeclarations(RoleState current) {
+        RoleState next = current;
+        if (source.semiSyncClients() == acknowledging().count()) {
+            for (HostPort server : current.all(Flag.DECLARED_STOPPED)) {
+                next = next.set(server, current.has(server, Flag.MEMBER), Flag.DECLARED_STOPPED);
+            }
+        }
+        return next;
+    }
+
+    /** Whether a reachable server should send ACKs, and could pass on what it acknowledges. */
+    public static boolean isAdmissible(
+            RegisteredCluster cluster, RoleState state, HostPort server, ClusterView view, long millis) {
+        ProbeResult replica = view.get(server);
+        return SemiSyncReplicas.isWanted(cluster, state, server, view, millis)
+                && replica.server().supportsSemiSync()
+                && replica.errant().isEmpty()
+                && !Replicas.isPromoted(replica)
+                && Candidates.hasUsableRelayLog(replica);
+    }
+
+    private boolean isWanted(HostPort server) {
+        return SemiSyncReplicas.isWanted(cluster, state, server, view, now.millis());
+    }
+
+    /**
+     * What the replica side of semi-sync should be on a server. A member that is to leave keeps its ACKs while the
+     * master needs them.
+     */
+    Acks acks(RoleState current, HostPort server) {
+        ServerStatus status = view.get(server).server();
+        if (!current.has(server, Flag.MEMBER)) {
+            return Acks.OFF;
+        } else if (!status.runId().equals(current.of(server).runId())) {
+            return Acks.UNCHANGED; // the log must first learn how the server has started
+        } else if (isWanted(server)) {
+            return Acks.ON;
+        }
+        boolean isSpare = SemiSyncReplicas.hasReplacement(cluster, view, server, now.millis())
+                && (!status.maySendAcks()
+                        || isEnough(acknowledging().filter(this::isWanted).filter(this::keepsUp)));
+        return isSpare ? Acks.OFF : Acks.ON;
+    }
+
+    /** Whether no commit has to wait while this replica's receiver restarts. */
+    boolean canSpare(RoleState current, HostPort server) {
+        return !source.isSemiSyncMaster()
+                || acknowledging().noneMatch(server::equals)
+                || isEnough(acknowledging()
+                        .filter(other ->
+                                !other.equals(server) && !current.has(other, Flag.START_RECEIVER) && keepsUp(other)));
+    }
+
+    // ---- leaving
+
+    /**
+     * Whether there is proof that a member sends no ACK until it is admitted again. Silence is none: it may still reach
+     * the master.
+     */
+    private boolean hasStoppedAcks(HostPort server) {
+        ProbeResult actual = view.actual(server);
+        if (state.isHeldByRebuild(server) && actual.isReachable()) {
+            return actual.source() == null || !actual.server().maySendAcks();
+        }
+        ProbeResult replica = view.get(server);
+        if (replica.isReachable()) {
+            return !state.has(server, Flag.REJOIN)
+                    && !state.has(server, Flag.START_RECEIVER)
+                    && (!isDirect(server) || (!replica.server().maySendAcks() && !isWanted(server)));
+        }
+        boolean hasEnded = probes.get(server).state() == ProbeResult.State.REFUSING
+                && !state.has(server, Flag.STARTS_WITH_ACKS)
+                && source.semiSyncClients() == acknowledging().count();
+        return hasEnded || state.has(server, Flag.DECLARED_STOPPED) || view.isAlias(server);
+    }
+
+    // ---- protection
+
+    /** Adds the change of the protection that is due, or else what the last marker has proven. */
+    RoleState withProtection(RoleState next) {
+        if (state.protection() == Protection.RELEASING_COMMITS) {
+            return hasHungCommits() ? next : next.with(Protection.UNPROTECTED);
+        } else if (!policy.isLossless()) {
+            boolean canBlock = source.fencingAcks() > 0 || state.has(master, Flag.ENABLE_SEMI_SYNC);
+            return canBlock ? next : next.without(master, Flag.SEMI_SYNC_LEFT_ON);
+        } else if (state.protection() == Protection.COMMITTING_ALONE) {
+            boolean mayWaitAgain = hasEnoughAcks() && !hasHungCommits() && !memory.hasMarkerJustHung(now.monotonic());
+            return mayWaitAgain || policy.isStrict() ? next.with(Protection.UNPROTECTED) : next;
+        } else if (!policy.isStrict()
+                && (mustCommitAlone() || isSemiSyncOffWithoutReplicas() || dependsOnRecipient())) {
+            return next.with(Protection.COMMITTING_ALONE);
+        } else if (policy.isStrict() && areReceivedCommitsStuck() && mayReleaseCommits()) {
+            return next.with(Protection.RELEASING_COMMITS);
+        } else if (state.isProtected()
+                && (!SemiSyncReplicas.waitsForAcks(source, policy)
+                        || (SemiSyncReplicas.hasUnknownClients(cluster, view) && memory.hasHadUnknownClients()))) {
+            return next.unprotected();
+        }
+        return next.equals(state) ? withMarker() : next;
+    }
+
+    /** Applies the {@link Claim} once enough of the members that stay have received its marker. */
+    private RoleState withMarker() {
+        Claim claim = claim();
+        GtidSet marker = memory.marker(claim).orElse(null);
+        if (marker == null
+                || !isEnough(replicas()
+                        .filter(server -> state.has(server, Flag.MEMBER)
+                                && !claim.leaving().contains(server)
+                                && view.get(server).server().retrieved().contains(marker)))) {
+            return state;
+        }
+        RoleState next = claim.protects() ? state.with(Protection.PROTECTED) : state;
+        for (HostPort server : state.members()) {
+            // clear UNVERIFIED on all members: those that received the marker have every earlier write
+            next = next.without(server, Flag.UNVERIFIED)
+                    .set(server, !claim.leaving().contains(server), Flag.MEMBER);
+        }
+        return next;
+    }
+
+    Claim claim() {
+        return new Claim(
+                state.version(),
+                state.protection() == Protection.UNPROTECTED
+                        && SemiSyncReplicas.waitsForAcks(source, policy)
+                        && !SemiSyncReplicas.hasUnknownClients(cluster, view),
+                state.members().stream().filter(this::hasStoppedAcks).toList());
+    }
+
+    // ---- operations on the master
+
+    List<Action> maintainMaster() {
+        if (!policy.isLossless()) {
+            return List.of();
+        }
+        boolean hasReplicas = isEnough(acknowledging());
+        if (state.protection() == Protection.COMMITTING_ALONE) {
+            return source.isSemiSyncMaster() && mayReleaseCommits()
+                    ? Action.run(master, new Operation.SetSemiSync(false))
+                    : poll(hasReplicas);
+        }
+        if (!SemiSyncReplicas.waitsForAcks(source, policy)
+                || !source.failoverWarnings().isEmpty()) {
+            // a strict master waits for replicas that are down, cut off or behind, but first lets them enable their
+            // ACKs
+            boolean enablesWithoutAcks = policy.isStrict() && replicas().noneMatch(this::isAboutToSendAcks);
+
+            return hasEnoughAcks() || enablesWithoutAcks
+                    ? Action.run(
+                            master,
+                            new Operation.ConfigureMaster(
+                                    policy.semiSync().requiredAcks(),
+                                    policy.semiSync().timeoutMillis()))
+                    : poll(hasReplicas);
+        }
+        if (hasHungCommits()) {
+            return poll(hasReplicas);
+        }
+        Claim claim = claim();
+        boolean needsMarker = claim.protects()
+                || !claim.leaving().isEmpty()
+                || !state.all(Flag.UNVERIFIED).isEmpty();
+        return needsMarker && hasEnoughAcks() && memory.marker(claim).isEmpty()
+                ? Action.run(master, new Operation.WriteMarker())
+                : poll(needsMarker && hasReplicas);
+    }
+
+    private boolean isAboutToSendAcks(HostPort server) {
+        ProbeResult replica = view.get(server);
+        return state.has(server, Flag.MEMBER)
+                && replica.isReachable()
+                && !state.has(server, Flag.NEEDS_PURGED)
+                && (state.has(server, Flag.START_RECEIVER)
+                        || (replica.isConnected() && !replica.server().maySendAcks()));
+    }
+
+    /**
+     * Ends commits that wait although the replicas have them, without letting any other commit return with one copy.
+     * Replicas never acknowledge what they received before their ACKs were enabled.
+     */
+    List<Action> releaseCommits() {
+        ProbeResult current = view.get(master);
+        if (state.protection() != Protection.RELEASING_COMMITS || !current.isReachable() || !mayReleaseCommits()) {
+            return List.of();
+        }
+        if (current.writable()) {
+            return Action.run(master, new Operation.Fence());
+        }
+        // a master that has restarted meanwhile may have lost transactions, and needs a failover
+        return current.source() == null
+                        && source.runId().equals(state.of(master).runId())
+                ? Action.run(
+                        master,
+                        new Operation.Promote(
+                                policy.semiSync().requiredAcks(),
+                                policy.semiSync().timeoutMillis()))
+                : List.of();
+    }
+
+    private static List<Action> poll(boolean isWorthIt) {
+        return isWorthIt ? List.of(new Action.Poll()) : List.of();
+    }
+
+    // ---- commits that wait
+
+    /**
+     * Whether the master has gone without ACKs for too long, and nothing suggests that this is how it is being fenced.
+     */
+    boolean mustCommitAlone() {
+        boolean lacksAcks = memory.hasLackedAcksFor(SemiSyncReplicas.ACK_TIMEOUT)
+                && (source.waitingCommits() > 0 || source.lacksSemiSyncClients());
+        return source.isSemiSyncMaster() && (lacksAcks || areReceivedCommitsStuck()) && mayReleaseCommits();
+    }
+
+    /** Whether the operator is rebuilding a replica without which every commit would wait. */
+    private boolean dependsOnRecipient() {
+        return state.rebuilding().stream()
+                        .anyMatch(server -> state.isHeldByRebuild(server)
+                                && SemiSyncReplicas.dependsOnAcksOf(server, cluster, view))
+                && mayReleaseCommits();
+    }
+
+    /**
+     * Whether semi-sync is off on the master, by the operator's hand or a restart, and too few replicas are there to
+     * turn it on.
+     */
+    private boolean isSemiSyncOffWithoutReplicas() {
+        return !source.isSemiSyncMaster()
+                && !isEnough(replicas()
+                        .filter(server -> state.has(server, Flag.MEMBER)
+                                && (isAboutToSendAcks(server)
+                                        || (isDirect(server) && view.get(server).isConnected()))));
+    }
+
+    /**
+     * False if the missing ACKs may be a fence: an operator or another tool has made a server writable, or has detached
+     * a member.
+     */
+    private boolean mayReleaseCommits() {
+        return Replicas.rival(cluster, view, server -> state.has(server, Flag.REPLACED))
+                        .isEmpty()
+                && replicas()
+                        .filter(server -> state.has(server, Flag.MEMBER))
+                        .noneMatch(server -> view.get(server).writable()
+                                || !(isDirect(server)
+                                        || state.has(server, Flag.REJOIN)
+                                        || state.has(server, Flag.ERRANT)));
+    }
+
+    /** Whether commits wait for an ACK, and the master's position stands still. */
+    private boolean hasHungCommits() {
+        return source.isSemiSyncMaster()
+                && source.waitingCommits() > 0
+                && memory.hasLackedAcksFor(RoleMemory.HUNG_AFTER);
+    }
+
+    /** Whether {@link #hasReceivedHungCommits} has held for so long that no ACK can still be on its way. */
+    private boolean areReceivedCommitsStuck() {
+        return hasReceivedHungCommits() && memory.haveReceivedCommitsHung();
+    }
+
+    /** Whether enough replicas that send ACKs have received the commits that hang. */
+    boolean hasReceivedHungCommits() {
+        return hasHungCommits()
+                && isEnough(acknowledging()
+                        .filter(server -> source.areWaitingCommitsIn(
+                                view.get(server).server().retrieved())));
+    }
+
+    // ---- facts
+
+    /** Whether a commit would get its ACKs at once. */
+    boolean hasEnoughAcks() {
+        return !source.lacksSemiSyncClients()
+                && isEnough(acknowledging().filter(server -> keepsUp(server) && !state.isHeldByRebuild(server)));
+    }
+
+    private boolean isEnough(Stream<HostPort> servers) {
+        return servers.count() >= Math.max(policy.semiSync().requiredAcks(), source.requiredAcks());
+    }
+
+    /** The replicas that are connected to the master, with ACKs on. */
+    private Stream<HostPort> acknowledging() {
+        return SemiSyncReplicas.acknowledging(cluster, view);
+    }
+
+    /**
+     * Whether a replica has received the master's recent transactions; one with a full disk is connected, but has not.
+     * Always true for periodic probes, which differ too much in age to tell.
+     */
+    private boolean keepsUp(HostPort server) {
+        return view.basis() != ClusterView.Basis.LOCKED_READS
+                || view.get(server).server().retrieved().contains(memory.recentPosition());
+    }
+
+    private boolean isDirect(HostPort server) {
+        return master.equals(view.get(server).source());
+    }
+
+    private Stream<HostPort> replicas() {
+        return view.reachable().stream().filter(server -> !server.equals(master));
+    }
+}

@@ -1,0 +1,396 @@
+package io.heliograph.daemon.ha.status;
+
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Prerequisite;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
+import io.heliograph.daemon.ha.detect.ClusterHealth;
+import io.heliograph.daemon.ha.detect.PromotionDetector.Verdict;
+import io.heliograph.daemon.ha.explain.Advice;
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.SchemaText;
+import io.heliograph.daemon.ha.explain.ServerClauses;
+import io.heliograph.daemon.ha.model.ActiveCondition;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Condition.Severity;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.roles.RejoinCheck;
+import io.heliograph.daemon.ha.topology.Durability;
+import io.heliograph.daemon.ha.topology.ErrantTransactions;
+import io.heliograph.daemon.ha.topology.Membership;
+import io.heliograph.daemon.ha.topology.Prerequisites;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the probes of all nodes show about a cluster. {@link Conditions} adds what the log and the readiness know.
+ *
+ * @param verdict who the master is, and its condition
+ * @param master the master that was published at the time; null if that does not matter
+ * @param ofMaster the verdict's condition, with advice; null if it has none, or only repeats one of the replicas
+ * @param ofReplicas the faults of the other servers, in the cluster's order
+ */
+public record Diagnosis(
+        Verdict verdict,
+        @Nullable HostPort master,
+        @Nullable ActiveCondition ofMaster,
+        List<ActiveCondition> ofReplicas) {
+
+    public static final Diagnosis NONE = new Diagnosis(Verdict.keep(Condition.NONE), null, null, List.of());
+
+    /** Whether the master is as published, and no server has a fault. */
+    public boolean isHealthy() {
+        return verdict.equals(NONE.verdict) && ofReplicas.isEmpty();
+    }
+
+    /** The same diagnosis without a new master. */
+    public Diagnosis withoutProposal() {
+        return new Diagnosis(
+                new Verdict(null, verdict.condition(), verdict.detail(), verdict.server()),
+                master,
+                ofMaster,
+                ofReplicas);
+    }
+
+    // ---- without probes
+
+    /** A condition that no probe has revealed. */
+    public static Diagnosis of(RegisteredCluster cluster, Condition condition) {
+        Verdict verdict = Verdict.keep(condition);
+        HostPort master = cluster.master().address();
+        ActiveCondition shown = condition == Condition.NONE
+                ? null
+                : shown(verdict, Advice.text(condition, cluster.alias(), master), "");
+        return new Diagnosis(verdict, master, shown, List.of());
+    }
+
+    /** For a cluster with a running reparent. */
+    public static Diagnosis running(RegisteredCluster cluster) {
+        boolean isFailover = Objects.requireNonNull(cluster.reparentOrNull()).isFailover();
+        return of(cluster, isFailover ? Condition.FAILOVER_RUNNING : Condition.SWITCHOVER_RUNNING);
+    }
+
+    private static ActiveCondition shown(Verdict verdict, String advice, String command) {
+        return new ActiveCondition(
+                verdict.condition(), verdict.server(), verdict.description() + ": " + advice, command);
+    }
+
+    // ---- from the probes
+
+    /**
+     * Adds the faults of the replicas, advice and commands to a verdict.
+     *
+     * @param before the last diagnosis. A replica's fault ends only when a newer probe contradicts it, which in a
+     *     stable cluster can be late
+     * @param millis the wall clock, in milliseconds since 1970
+     */
+    public static Diagnosis of(
+            RegisteredCluster cluster, Verdict seen, ClusterView view, Diagnosis before, long millis) {
+        HostPort master = cluster.master().address();
+        Verdict verdict = seen.condition() == Condition.DEAD_MASTER && cluster.isInMaintenance(master, millis)
+                ? new Verdict(
+                        seen.masterOrNull(),
+                        Condition.MASTER_IN_MAINTENANCE,
+                        ConditionText.masterInMaintenance(
+                                Blocker.until(cluster.restrictions().pausedUntil(master))))
+                : seen;
+        // diagnose replicas only if the master is monitored and stays: their faults are relative to it
+        boolean isComparable = verdict.masterOrNull() == null && verdict.condition() != Condition.MASTER_UNMONITORED;
+        List<ActiveCondition> ofReplicas = new ArrayList<>();
+        if (isComparable) {
+            Candidates candidates = Candidates.forSwitchover(cluster, view, millis);
+            // the usual advice could demote or erase the real master
+            Function<Verdict, ActiveCondition> withAdvice = verdict.condition() == Condition.UNCONFIRMED_MASTER
+                    ? fault -> shown(fault, Advice.PUBLISH_FIRST, "")
+                    : fault -> explain(cluster, fault, view, millis);
+            for (HostPort server : cluster.servers()) {
+                boolean isLate = view.get(server).state() == ProbeResult.State.NOT_PROBED
+                        && !view.isAlias(server)
+                        && master.equals(before.master)
+                        && !cluster.isInMaintenance(server, millis);
+                (isLate ? before.faultOf(server) : faultOf(server, cluster, view, candidates, withAdvice))
+                        .filter(fault -> !server.equals(verdict.server()))
+                        .ifPresent(ofReplicas::add);
+            }
+        }
+        boolean isSilent = verdict.condition() == Condition.NONE
+                || (verdict.server() == null
+                        && ofReplicas.stream().anyMatch(each -> each.kind() == verdict.condition()));
+        ActiveCondition ofMaster = isSilent ? null : explain(cluster, verdict, view, millis);
+        if (ofMaster != null
+                && ofMaster.kind() == Condition.WRITES_BLOCKED
+                && awaitsAck(view.get(master).server())) {
+            // a summary shows only this condition, which is the most severe
+            ofMaster = ofMaster.withMessage(ConditionText.afterFaultsOfReplicas(ofReplicas, ofMaster.message()));
+        }
+        return new Diagnosis(verdict, master, ofMaster, List.copyOf(ofReplicas));
+    }
+
+    private static boolean awaitsAck(ServerStatus master) {
+        return Optional.ofNullable(master.blockedWrites())
+                .filter(blocked -> blocked.cause() == Cause.SEMI_SYNC_ACK)
+                .isPresent();
+    }
+
+    private Optional<ActiveCondition> faultOf(HostPort server) {
+        return ofReplicas.stream().filter(each -> server.equals(each.server())).findFirst();
+    }
+
+    private static Optional<ActiveCondition> faultOf(
+            HostPort server,
+            RegisteredCluster cluster,
+            ClusterView view,
+            Candidates candidates,
+            Function<Verdict, ActiveCondition> withAdvice) {
+        boolean isFormerMaster = cluster.roles().has(server, Flag.REPLACED);
+        if (isFormerMaster && view.get(server).bypassesReadOnly()) {
+            return Optional.of(
+                    new ActiveCondition(Condition.SPLIT_BRAIN, server, ConditionText.bypassesReadOnly(server), "")
+                            .withSeverity(Severity.CRITICAL));
+        }
+        return ClusterHealth.ofOtherWritable(server, cluster.master().address(), view)
+                .or(() -> divergence(server, cluster, view))
+                .or(() -> candidates
+                        .faultOf(server)
+                        .map(fault -> new Verdict(
+                                null,
+                                fault.condition(),
+                                ConditionText.faultOf(server, isFormerMaster, fault.blocker()),
+                                server)))
+                .map(withAdvice);
+    }
+
+    /**
+     * For a server whose errant transactions keep it from replicating: they are the cause, and its other faults the
+     * consequences.
+     */
+    private static Optional<Verdict> divergence(HostPort server, RegisteredCluster cluster, ClusterView view) {
+        if (!cluster.roles().has(server, Flag.ERRANT) && !isDisconnectedAndAhead(server, cluster, view)) {
+            return Optional.empty();
+        }
+        HostPort master = cluster.master().address();
+        ServerStatus former = view.get(server).server();
+        ServerStatus current = view.get(master).server();
+        GtidSet errant = former.executed()
+                .union(former.everOriginated()) // MariaDB can replicate despite errant transactions
+                .subtract(current.executed())
+                .subtract(former.executed().of(current.id())) // received since the master's last probe
+                .union(ErrantTransactions.ambiguousOn(cluster.roles(), server, former));
+        boolean isKnown = !errant.isEmpty() && view.isReachable(master);
+        // a receiver that has lost the master says nothing about errant transactions
+        boolean hasRejoined = view.rootOf(server).equals(master)
+                || master.equals(view.get(server).source());
+        if (!isKnown && hasRejoined) {
+            return Optional.empty();
+        }
+        GtidSet own = view.isReachable(server) ? former.ownMissingFrom(current) : GtidSet.NONE;
+        if (!isKnown && !own.isEmpty()) {
+            return Optional.of(new Verdict(
+                    null,
+                    Condition.ERRANT_TRANSACTIONS,
+                    server + " " + ServerClauses.wouldSkipOwnTransactions(own),
+                    server));
+        }
+        String detail =
+                isKnown ? server + " " + ServerClauses.diverged(master, errant) : ConditionText.notRejoined(server);
+        return Optional.of(new Verdict(null, Condition.ERRANT_TRANSACTIONS, detail, server));
+    }
+
+    private static boolean isDisconnectedAndAhead(HostPort server, RegisteredCluster cluster, ClusterView view) {
+        ProbeResult probe = view.get(server);
+        return !probe.isConnected()
+                && !probe.server()
+                        .executed()
+                        .isUnrelatedTo(
+                                view.get(cluster.master().address()).server().executed())
+                && !ErrantTransactions.missingOnMaster(cluster, server, view).isEmpty();
+    }
+
+    private static ActiveCondition explain(RegisteredCluster cluster, Verdict verdict, ClusterView view, long millis) {
+        String alias = cluster.alias();
+        List<HostPort> servers = cluster.servers();
+        HostPort server =
+                Objects.requireNonNullElse(verdict.server(), cluster.master().address());
+        Condition condition = verdict.condition();
+        if (verdict.server() != null && !servers.contains(server)) {
+            // suggest the history: the operator should see who published this server before the nodes log in to it
+            ActiveCondition unmonitored =
+                    shown(verdict, Advice.text(Condition.MASTER_UNMONITORED, alias, server), Commands.history(alias));
+            boolean leadsAway =
+                    condition == Condition.MASTER_UNMONITORED && view.results().anyMatch(ProbeResult::writable);
+            return leadsAway ? unmonitored.withSeverity(Severity.CRITICAL) : unmonitored;
+        }
+        if (condition == Condition.UNCONFIRMED_PROMOTION && cluster.roles().has(server, Flag.INCOMPLETE)) {
+            // a restored group may not know that its rebuild has finished
+            return shown(verdict, Advice.acceptBeforePublish(alias, server), "");
+        }
+        if (isUnfilled(cluster, server, view)) {
+            return shown(verdict, Advice.fill(alias, server), command(cluster, condition, server, view, millis));
+        }
+        if (mayNeedOnlyRejoin(cluster, condition, server, view)
+                && !cluster.roles().has(server, Flag.NEEDS_PURGED)
+                && cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL
+                && RejoinCheck.blocker(cluster, view, server).isEmpty()) {
+            return explainRejoin(cluster, verdict, server, view);
+        }
+        String skipsStart = view.get(server).server().findings().get(Prerequisite.REPLICATION_AT_STARTUP);
+        if (condition == Condition.REPLICATION_STOPPED
+                && skipsStart != null
+                && !Replicas.isReceiverStarted(view.get(server))
+                && !Replicas.isApplierRunning(view.get(server))) {
+            boolean canRejoin = !cluster.roles().has(server, Flag.REJOIN)
+                    && RejoinCheck.blocker(cluster, view, server).isEmpty();
+            return shown(
+                    verdict, Advice.startAfterRestart(skipsStart), canRejoin ? Commands.rejoin(alias, server) : "");
+        }
+        if (condition == Condition.UNREACHABLE_MASTER
+                && Membership.isMasterDead(server, Membership.knownFromLog(cluster), view)) {
+            return shown(
+                    verdict,
+                    ConditionText.DEATH_UNCONFIRMED,
+                    command(cluster, Condition.DEAD_MASTER, server, view, millis));
+        }
+        Optional<HostPort> ahead =
+                condition == Condition.MASTER_READ_ONLY ? holderOfLostTransactions(server, view) : Optional.empty();
+        if (ahead.isPresent()) {
+            return shown(verdict, Advice.promoteInstead(ahead.get()), Commands.failover(alias));
+        }
+        if (condition == Condition.MASTER_READ_ONLY
+                && cluster.policy().isAutomatic()
+                && Durability.mayHaveLostCommits(cluster, view)) {
+            return shown(verdict, Advice.promoteAfterPossibleLoss(server), Commands.failover(alias));
+        }
+        String advice = Advice.text(condition, alias, server);
+        if (condition == Condition.ERRANT_TRANSACTIONS) {
+            advice = new Prerequisites(cluster, view)
+                            .memoryTablesAfterRebuildOf(server)
+                            .map(SchemaText::andOnlyThen)
+                            .orElse("")
+                    + advice;
+        }
+        if ((condition == Condition.DEAD_REPLICA || condition == Condition.ERRANT_TRANSACTIONS)
+                && servers.size() <= 2) {
+            advice += ConditionText.NEEDS_REPLACEMENT;
+        }
+        return shown(verdict, advice, command(cluster, condition, server, view, millis));
+    }
+
+    /**
+     * Whether a server has no source, or was left behind because of errant transactions that the master has got since.
+     */
+    private static boolean mayNeedOnlyRejoin(
+            RegisteredCluster cluster, Condition condition, HostPort server, ClusterView view) {
+        if (!view.isReachable(server)) {
+            return false;
+        } else if (view.get(server).source() == null) {
+            return condition == Condition.REPLICATION_STOPPED || condition == Condition.ERRANT_TRANSACTIONS;
+        }
+        // unlike the view, the Raft log knows the errant transactions in its relay log
+        return condition == Condition.ERRANT_TRANSACTIONS
+                && cluster.roles().has(server, Flag.ERRANT)
+                && !cluster.roles().has(server, Flag.MAY_HAVE_DIVERGED)
+                && cluster.roles().of(server).errantGtids().isEmpty()
+                && cluster.roles().of(server).ambiguousGtids().isEmpty();
+    }
+
+    /**
+     * Whether a server is new beside a master that has data. It must not be published, and a rejoin would replay the
+     * master's whole history.
+     */
+    private static boolean isUnfilled(RegisteredCluster cluster, HostPort server, ClusterView view) {
+        ProbeResult master = view.get(cluster.master().address());
+        return cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL
+                && view.isReachable(server)
+                && view.get(server).source() == null
+                && view.get(server).server().executed().isEmpty()
+                && !cluster.roles().has(server, Flag.REJOIN)
+                && master.writable()
+                && !master.server().executed().isEmpty();
+    }
+
+    /** A server with transactions that originated on this read-only master, and that the master no longer has. */
+    private static Optional<HostPort> holderOfLostTransactions(HostPort master, ClusterView view) {
+        ServerStatus own = view.get(master).server();
+        return view.reachable().stream()
+                // a master refuses a replica that is ahead: if one is connected, the master's probe is just older
+                .filter(server -> !master.equals(Replicas.topOf(server, view)))
+                .filter(server -> !view.get(server).server().id().equals(own.id()))
+                .filter(server -> !own.executed()
+                        .contains(view.get(server).server().position().of(own.id())))
+                .findFirst();
+    }
+
+    private static String command(
+            RegisteredCluster cluster, Condition condition, HostPort server, ClusterView view, long millis) {
+        String alias = cluster.alias();
+        ServerStatus status = view.get(server).server();
+        boolean isMySql = cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL;
+        String usual = isMySql ? Advice.command(condition, alias, server) : "";
+        return switch (condition) {
+            case WRITES_BLOCKED -> restoreAcks(cluster, view, millis).orElseGet(() -> unblock(cluster, server, status));
+            case DEAD_MASTER, STALE_WRITABLE_SERVER -> isMySql
+                    ? usual
+                    : Candidates.forSwitchover(cluster, view, millis).eligible().stream()
+                            .findFirst()
+                            .map(Commands::promoteStandby)
+                            .orElse("");
+            case UNCONFIRMED_PROMOTION -> Commands.publish(cluster, server);
+            case MASTER_IN_MAINTENANCE -> Commands.endMaintenance(server);
+                // after an abort or a restore, the published master can still be a replica
+            case MASTER_READ_ONLY -> isMySql && !status.sources().isEmpty()
+                    ? Commands.detachAndMakeWritable(server)
+                    : usual;
+
+            default -> usual;
+        };
+    }
+
+    /** A command that gives the waiting commits a replica, and so keeps the cluster protected. */
+    private static Optional<String> restoreAcks(RegisteredCluster cluster, ClusterView view, long millis) {
+        HostPort master = cluster.master().address();
+        return cluster.policy().semiSync().servers().stream()
+                .filter(server -> awaitsAck(view.get(master).server()))
+                .filter(server -> view.get(server).receiving()
+                        && cluster.isInMaintenance(server, millis)
+                        && !cluster.roles().has(server, Flag.MEMBER))
+                .findFirst()
+                .map(Commands::endMaintenance);
+    }
+
+    private static String unblock(RegisteredCluster cluster, HostPort master, ServerStatus status) {
+        if (!awaitsAck(status)) {
+            return Commands.failover(cluster.alias());
+        }
+        return cluster.policy().isStrict() && cluster.policy().isLossless()
+                ? Commands.configure(cluster.alias(), "--no-strict")
+                : Commands.disableSemiSync(master, status);
+    }
+
+    /** For a server that does not replicate, and whose GTID set allows it to rejoin. */
+    private static ActiveCondition explainRejoin(
+            RegisteredCluster cluster, Verdict verdict, HostPort server, ClusterView view) {
+        Map<HostPort, ServerStatus> statuses = view.reachable().stream()
+                .collect(Collectors.toMap(each -> each, each -> view.get(each).server()));
+        if (Replicas.hasChangedIdentity(cluster, server, statuses)) {
+            return shown(verdict, Advice.acceptBeforeRejoin(cluster.alias(), server), "");
+        }
+        return cluster.roles().has(server, Flag.REJOIN)
+                ? shown(verdict, Advice.REJOIN_IS_PENDING, "")
+                : shown(verdict, Advice.rejoin(cluster.alias(), server), Commands.rejoin(cluster.alias(), server));
+    }
+}

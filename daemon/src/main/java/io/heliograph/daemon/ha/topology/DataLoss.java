@@ -1,0 +1,76 @@
+package io.heliograph.daemon.ha.topology;
+
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.MasterEvidence;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What the replicas had not received when their master was last seen, from the evidence of all nodes. Times are ages in
+ * milliseconds, by monotonic clocks.
+ *
+ * @param positions the master's GTID positions, newest first
+ * @param deathMillis when the master was last seen. One that is isolated rather than dead has accepted writes since
+ */
+public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis) {
+
+    public static DataLoss of(List<MasterEvidence> evidence) {
+        long alive =
+                evidence.stream().mapToLong(MasterEvidence::aliveMillis).min().orElse(0);
+        // use the earliest silence since any node last saw the master. A node that lost it before was only cut off
+        long death = evidence.stream()
+                .mapToLong(MasterEvidence::silentMillis)
+                .filter(silent -> silent <= alive)
+                .max()
+                .orElse(alive);
+        return new DataLoss(
+                evidence.stream()
+                        .flatMap(each -> each.positions().stream())
+                        .sorted(Comparator.comparingLong(MasterEvidence.Position::ageMillis))
+                        .toList(),
+                death);
+    }
+
+    /** The period whose writes a replica may lack; empty if it has none of the known positions. */
+    public Optional<Long> millis(ServerStatus replica) {
+        return millisUntil(deathMillis, replica);
+    }
+
+    /** As {@link #millis}, if the master accepted writes until this long ago. */
+    public Optional<Long> millisUntil(long endMillis, ServerStatus replica) {
+        return positions.stream()
+                .filter(each -> replica.retrieved().contains(each.gtids()))
+                .findFirst()
+                .map(each -> Math.max(0, each.ageMillis() - endMillis));
+    }
+
+    /** Whether a replica lacks a transaction that the master had this long ago. */
+    public boolean lacksOlderThan(long ageMillis, ServerStatus replica) {
+        return positions.stream()
+                .filter(each -> each.ageMillis() > ageMillis)
+                .limit(1)
+                .anyMatch(each -> !replica.retrieved().contains(each.gtids()));
+    }
+
+    /**
+     * The oldest position that a candidate may have to lose at most {@code limitMillis}; empty if none is recent
+     * enough.
+     */
+    public Optional<GtidSet> minimum(long limitMillis) {
+        return positions.stream()
+                .filter(each -> each.ageMillis() - deathMillis <= limitMillis)
+                .reduce((newer, older) -> older)
+                .map(MasterEvidence.Position::gtids);
+    }
+
+    /** The transactions that the master is known to have had, and that a replica lacks. */
+    public GtidSet transactions(ServerStatus replica) {
+        return positions.isEmpty() ? GtidSet.NONE : positions.get(0).gtids().subtract(replica.retrieved());
+    }
+
+    public static String seconds(long millis) {
+        return (millis + 999) / 1000 + " s";
+    }
+}

@@ -1,0 +1,151 @@
+package io.heliograph.daemon.ha.topology;
+
+import io.heliograph.command.RoleState;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.MasterEvidence;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.ServerHistory;
+import io.heliograph.daemon.ha.model.Streak;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one node concludes from its own periodic probes of a cluster, for as long as the cluster has the same master.
+ */
+public final class Evidence {
+
+    private static final Duration RETENTION = Duration.ofMinutes(1);
+    /** Positions that are closer together are thinned out. */
+    private static final Duration RESOLUTION = Duration.ofMillis(900);
+    /** A replica was down before the master if the master responded this long after the replica first did not. */
+    private static final Duration DOWN_BEFORE_MASTER = Duration.ofSeconds(2);
+    /**
+     * The leader records a cluster as unprotected when the master's commits have not waited for the right ACKs for this
+     * long.
+     */
+    private static final Duration SEMI_SYNC_GRACE = Duration.ofSeconds(2);
+
+    private final HostPort master;
+    private final List<Sample<GtidSet>> positions = new ArrayList<>();
+
+    private final Map<HostPort, Moment> unreachableSince = new LinkedHashMap<>();
+
+    private Set<String> localNodes = Set.of();
+    private Streak withoutSemiSync = new Streak();
+    private @Nullable Moment alive;
+    private @Nullable Moment silent;
+
+    public Evidence(HostPort master) {
+        this.master = master;
+    }
+
+    public void observe(RegisteredCluster cluster, HostPort server, Sample<Outcome<ServerStatus>> probe) {
+        Outcome.State state = probe.value().state();
+        ServerStatus status = probe.value().value();
+        if (state == Outcome.State.NOT_SENT) {
+            return;
+        }
+        if (!server.equals(master)) {
+            if (probe.value().isDown()) {
+                unreachableSince.putIfAbsent(server, probe.received());
+            } else {
+                unreachableSince.remove(server);
+            }
+        } else if (probe.value().isDown()) {
+            silent = silent == null ? probe.sent() : silent;
+        } else {
+            alive = probe.received();
+            silent = null;
+            if (status != null && status.isWritable()) {
+                observeMaster(cluster, probe.with(status));
+            }
+        }
+    }
+
+    /** Call for each sign of life of the master. See {@link MasterEvidence#localNodes}. */
+    public void setLocalNodes(Set<String> current) {
+        localNodes = current;
+    }
+
+    private void observeMaster(RegisteredCluster cluster, Sample<ServerStatus> probe) {
+        GtidSet position = probe.value().position();
+        int size = positions.size();
+        if (size >= 2
+                && positions
+                                .get(size - 1)
+                                .sent()
+                                .since(positions.get(size - 2).sent())
+                                .compareTo(RESOLUTION)
+                        < 0) {
+            positions.remove(size - 1);
+        }
+        Duration retention = cluster.policy().maxDataLossMillis() > 0 ? RETENTION : Duration.ZERO;
+        positions.removeIf(each -> probe.sent().isAfter(each.sent().plus(retention)));
+        positions.add(probe.with(position));
+        RoleState roles = cluster.roles();
+        long known = Stream.concat(roles.members().stream(), roles.all(RoleState.Flag.DECLARED_STOPPED).stream())
+                .distinct()
+                .count();
+        withoutSemiSync.observe(
+                probe,
+                roles.isProtected()
+                        && (!SemiSyncReplicas.waitsForAcks(probe.value(), cluster.policy())
+                                || probe.value().semiSyncClients() > known));
+    }
+
+    /**
+     * @param sentMillis when a replica last received from the master although this node could not reach it; see
+     *     {@link ServerHistory}
+     * @param excluded see {@link MasterEvidence#excluded}
+     */
+    public MasterEvidence asOf(Moment now, long sentMillis, Collection<HostPort> excluded) {
+        Moment lastAlive = alive;
+        return new MasterEvidence(
+                positions.stream()
+                        .map(each -> new MasterEvidence.Position(
+                                now.since(each.sent()).toMillis(), each.value()))
+                        .toList(),
+                Math.min(
+                        sentMillis,
+                        lastAlive == null
+                                ? ServerHistory.NEVER
+                                : now.since(lastAlive).toMillis()),
+                silent == null ? 0 : now.since(silent).toMillis(),
+                unreachableSince.entrySet().stream()
+                        .filter(each -> lastAlive != null
+                                && lastAlive.isAfter(each.getValue().plus(DOWN_BEFORE_MASTER)))
+                        .map(Map.Entry::getKey)
+                        .toList(),
+                localNodes,
+                List.copyOf(excluded));
+    }
+
+    /**
+     * Whether, in its last probe, the master's commits did not wait for enough ACKs, or a server outside the set could
+     * send them.
+     */
+    public boolean hasLostSemiSync() {
+        return withoutSemiSync.holds();
+    }
+
+    /** Call while the cluster is not protected: earlier probes say nothing about the next time that it is. */
+    public void forgetLostSemiSync() {
+        withoutSemiSync = new Streak();
+    }
+
+    public boolean mustEndProtection() {
+        return withoutSemiSync.heldFor(SEMI_SYNC_GRACE);
+    }
+}

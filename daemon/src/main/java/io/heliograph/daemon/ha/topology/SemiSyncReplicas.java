@@ -1,0 +1,115 @@
+package io.heliograph.daemon.ha.topology;
+
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.RoleState;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.daemon.db.Prerequisite.Use;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Which replicas send semi-sync ACKs, and whether the master waits for them. */
+public final class SemiSyncReplicas {
+
+    /** After this time without an ACK, the master commits alone, unless the policy is strict. */
+    public static final Duration ACK_TIMEOUT = Duration.ofSeconds(5);
+
+    /**
+     * With at most this semi-sync timeout, the default of the servers, a master without ACKs is left to fall back by
+     * itself.
+     */
+    public static final long ORDINARY_TIMEOUT_MILLIS = 10_000;
+
+    private SemiSyncReplicas() {}
+
+    /** Whether the commits of a master wait for as many ACKs, and for as long, as a lossless failover assumes. */
+    public static boolean waitsForAcks(ServerStatus master, FailoverPolicy policy) {
+        return master.fencingAcks() >= policy.semiSync().requiredAcks() && !master.hasFallenBack();
+    }
+
+    /** The replicas that are connected to the master, with ACKs on. */
+    public static Stream<HostPort> acknowledging(RegisteredCluster cluster, ClusterView view) {
+        return view.reachable().stream()
+                .filter(server ->
+                        cluster.master().address().equals(view.get(server).source())
+                                && view.get(server).isConnected()
+                                && view.get(server).server().isAcknowledging());
+    }
+
+    /** Whether the policy wants ACKs from a server, and nothing rules them out. */
+    public static boolean isWanted(
+            RegisteredCluster cluster, RoleState state, HostPort server, ClusterView view, long millis) {
+        return cluster.policy().semiSync().servers().contains(server)
+                && !cluster.isInMaintenance(server, millis)
+                && !state.has(server, Flag.ERRANT)
+                && !state.isOutOfService(server)
+                && !new Prerequisites(cluster, view).rulesOut(Use.ACKS, server);
+    }
+
+    /**
+     * Whether enough other members, none of them in maintenance, send ACKs. A lost connection does not matter: the
+     * master may be dead.
+     */
+    public static boolean hasReplacement(RegisteredCluster cluster, ClusterView view, HostPort server, long millis) {
+        return cluster.roles().members().stream()
+                        .filter(other ->
+                                !other.equals(server) && isWanted(cluster, cluster.roles(), other, view, millis))
+                        .map(view::get)
+                        .filter(other -> cluster.master().address().equals(other.source())
+                                && Replicas.isReceiverStarted(other)
+                                && other.server().isAcknowledging())
+                        .count()
+                >= cluster.policy().semiSync().requiredAcks();
+    }
+
+    /**
+     * Whether the master's commits need the ACKs of this server, because too few replicas that no rebuild is about to
+     * stop send any.
+     */
+    public static boolean dependsOnAcksOf(HostPort server, RegisteredCluster cluster, ClusterView view) {
+        ServerStatus source = view.get(cluster.master().address()).server();
+        List<HostPort> acknowledging = acknowledging(cluster, view).toList();
+        return source.isSemiSyncMaster()
+                && acknowledging.contains(server)
+                && acknowledging.stream()
+                                .filter(other -> !other.equals(server)
+                                        && !cluster.roles().isHeldByRebuild(other))
+                                .count()
+                        < source.requiredAcks();
+    }
+
+    /**
+     * Whether the master counts more semi-sync replicas than the set explains. It notices late that a silent one has
+     * gone.
+     */
+    public static boolean hasUnknownClients(RegisteredCluster cluster, ClusterView view) {
+        RoleState state = cluster.roles();
+        long explained = state.servers().keySet().stream()
+                .filter(server -> view.isReachable(server)
+                        ? state.has(server, Flag.MEMBER)
+                                && Replicas.isReceiverStarted(view.get(server))
+                                && view.get(server).server().maySendAcks()
+                        : state.has(server, Flag.MEMBER) || state.has(server, Flag.DECLARED_STOPPED))
+                .count();
+        return view.get(cluster.master().address()).server().semiSyncClients() > explained;
+    }
+
+    /**
+     * Returns the cluster as it will be when the reachable replicas in maintenance have left the set; for forecasts
+     * only.
+     */
+    public static RegisteredCluster settled(RegisteredCluster cluster, ClusterView view, long millis) {
+        RoleState next = cluster.roles();
+        for (HostPort server : cluster.roles().members()) {
+            boolean isLeaving = view.isReachable(server)
+                    && cluster.isInMaintenance(server, millis)
+                    && hasReplacement(cluster, view, server, millis);
+            next = isLeaving ? next.without(server, Flag.MEMBER) : next;
+        }
+        return cluster.withRoles(next);
+    }
+}

@@ -1,0 +1,171 @@
+package io.heliograph.daemon.ha.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.Master;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.ha.detect.PromotionDetector.Verdict;
+import io.heliograph.daemon.ha.model.ActiveCondition;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.kv.Revision;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** How a condition, the readiness and a running reparent make a list of conditions. */
+class ConditionsTest {
+
+    private static final HostPort DB1 = HostPort.parse("db1:3306");
+    private static final HostPort DB2 = HostPort.parse("db2:3306");
+    private static final FailoverPolicy AUTOMATIC = FailoverPolicy.asynchronous(5_000, List.of());
+    private static final Blocker FIRST = new Blocker(Blocker.Kind.PAUSED, null, "first cause", "heliograph resume");
+    private static final Readiness BLOCKED =
+            new Readiness.Blocked(List.of(FIRST, new Blocker(Blocker.Kind.COOLDOWN, "second cause")));
+    private static final Readiness READY = new Readiness.Ready(DB2, "", List.of(DB2), 0L, List.of());
+    private static final ClusterView VIEW = ClusterView.of(ClusterView.Basis.MAJORITY, List.of(), Map.of());
+
+    private static RegisteredCluster cluster(HostPort master, FailoverPolicy policy, @Nullable Reparent running) {
+        return new RegisteredCluster(
+                "orders",
+                DB1,
+                "mysql/master",
+                new Master(master, "", ""),
+                Revision.NONE,
+                0,
+                new Monitoring(Monitoring.Kind.MYSQL, List.of(DB1, DB2), List.of()),
+                policy,
+                running,
+                FailoverRestrictions.NONE);
+    }
+
+    private static ClusterStatus status(Condition condition, FailoverPolicy policy, Readiness readiness) {
+        RegisteredCluster cluster = cluster(DB1, policy, null);
+        return status(cluster, Diagnosis.of(cluster, Verdict.keep(condition), VIEW, Diagnosis.NONE, 0), readiness, 0);
+    }
+
+    private static ClusterStatus status(
+            RegisteredCluster cluster, Diagnosis diagnosis, Readiness readiness, int seconds) {
+        return new Conditions(
+                        cluster, diagnosis, readiness, List.of(), List.of(), List.of(), Duration.ofSeconds(seconds))
+                .status(ClusterStatus.INITIAL, Instant.EPOCH, condition -> condition);
+    }
+
+    private static ClusterStatus running(Reparent.Kind kind, @Nullable Blocker waitingFor, int seconds) {
+        Reparent reparent = Reparent.of(kind, DB1, DB2, Reparent.Baseline.NONE, "");
+        RegisteredCluster cluster = cluster(
+                DB1,
+                AUTOMATIC,
+                waitingFor == null
+                        ? reparent
+                        : reparent.with(new Reparent.Progress(Set.of(), null, waitingFor.toWait())));
+        return status(cluster, Diagnosis.running(cluster), BLOCKED, seconds);
+    }
+
+    private static void assertShowsFirstBlocker(ClusterStatus status, Condition condition) {
+        assertThat(status.condition()).isEqualTo(condition);
+        assertThat(status.message()).endsWith(FIRST.message());
+        assertThat(status.command()).isEqualTo(FIRST.command());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"DEAD_REPLICA", "REPLICATION_STOPPED", "NO_REPLICA"})
+    void when_a_cluster_is_paused_and_in_cooldown_then_both_follow_their_cause(Condition condition) {
+        ClusterStatus status = status(condition, AUTOMATIC, BLOCKED);
+
+        assertThat(status.conditions())
+                .extracting(ActiveCondition::kind)
+                .containsExactly(condition, Condition.FAILOVER_UNAVAILABLE, Condition.FAILOVER_UNAVAILABLE);
+        assertThat(status.conditions().get(1).command()).isEqualTo(FIRST.command());
+        assertThat(status(condition, AUTOMATIC, READY).conditions()).hasSize(1);
+        assertThat(status(condition, FailoverPolicy.NONE, BLOCKED).conditions()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            names = {
+                "SPLIT_BRAIN",
+                "ERRANT_TRANSACTIONS",
+                "MASTER_READ_ONLY",
+                "MASTER_IN_MAINTENANCE",
+                "NO_MONITORING_QUORUM"
+            })
+    void when_data_or_writes_are_at_risk_then_a_blocker_does_not_hide_that(Condition condition) {
+        assertThat(status(condition, AUTOMATIC, BLOCKED).condition()).isEqualTo(condition);
+    }
+
+    @Test
+    void when_the_master_is_dead_then_the_readiness_says_what_happens() {
+        assertShowsFirstBlocker(status(Condition.DEAD_MASTER, AUTOMATIC, BLOCKED), Condition.DEAD_MASTER);
+        assertThat(status(Condition.DEAD_MASTER, AUTOMATIC, READY).message()).contains("failover to db2:3306");
+        assertThat(status(Condition.DEAD_MASTER, FailoverPolicy.NONE, BLOCKED).command())
+                .isEqualTo("heliograph failover orders");
+    }
+
+    @Test
+    void when_a_dead_master_has_just_been_replaced_then_no_failover_of_its_successor_is_announced() {
+        Diagnosis old = Diagnosis.of(cluster(DB1, AUTOMATIC, null), Condition.DEAD_MASTER);
+        assertThat(status(cluster(DB2, AUTOMATIC, null), old, READY, 0).message())
+                .doesNotContain("starting");
+    }
+
+    @Test
+    void when_a_reparent_waits_then_its_blocker_is_shown_and_a_failover_is_critical() {
+        assertShowsFirstBlocker(running(Reparent.Kind.MANUAL_FAILOVER, FIRST, 0), Condition.DEAD_MASTER);
+        assertShowsFirstBlocker(running(Reparent.Kind.SWITCHOVER, FIRST, 0), Condition.SWITCHOVER_RUNNING);
+    }
+
+    @Test
+    void when_a_failover_names_no_blocker_then_it_is_critical_only_after_fifteen_seconds() {
+        assertThat(running(Reparent.Kind.AUTOMATIC_FAILOVER, null, 15).condition())
+                .isEqualTo(Condition.FAILOVER_RUNNING);
+        assertThat(running(Reparent.Kind.AUTOMATIC_FAILOVER, null, 16).condition())
+                .isEqualTo(Condition.DEAD_MASTER);
+    }
+
+    @Test
+    void when_the_blocker_names_automatic_failover_then_the_message_does_not_repeat_that() {
+        Blocker cooldown = new Blocker(Blocker.Kind.COOLDOWN, "automatic failover is in cooldown");
+        assertThat(status(Condition.NONE, AUTOMATIC, new Readiness.Blocked(List.of(cooldown)))
+                        .message())
+                .isEqualTo(cooldown.message());
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"DEAD_REPLICA", "ERRANT_TRANSACTIONS"})
+    void when_removing_a_server_would_be_refused_then_the_advice_has_the_missing_option(Condition condition) {
+        assertThat(adviceAboutDb2(condition, 2, false)).contains("--remove-server db2:3306 --server REPLACEMENT");
+
+        assertThat(adviceAboutDb2(condition, 3, false)).endsWith("--remove-server db2:3306");
+        assertThat(adviceAboutDb2(condition, 3, true)).endsWith("--remove-server db2:3306");
+    }
+
+    private static String adviceAboutDb2(Condition condition, int size, boolean isLossless) {
+        List<HostPort> servers = List.of(DB1, DB2, HostPort.parse("db3:3306"), HostPort.parse("db4:3306"))
+                .subList(0, size);
+        RegisteredCluster cluster = cluster(DB1, FailoverPolicy.NONE, null)
+                .withMonitoring(new Monitoring(Monitoring.Kind.MYSQL, servers, List.of()))
+                .withPolicy(
+                        isLossless
+                                ? FailoverPolicy.lossless(new SemiSync(servers, 1, 1), List.of())
+                                : FailoverPolicy.NONE);
+        return Diagnosis.of(cluster, new Verdict(null, condition, "", DB2), VIEW, Diagnosis.NONE, 0)
+                .ofMaster()
+                .message();
+    }
+}

@@ -20,11 +20,11 @@ import org.objectweb.asm.Opcodes;
  * Copies libraries for the distribution, so that they load faster and take less space.
  *
  * <ul>
- *   <li>Classes of Java 5 get the format of Java 8, and signatures are removed. Java puts neither old nor signed classes
- *       into a class archive, and verifies them at each start.
+ *   <li>Classes of Java 5 get the format of Java 8, and signatures are removed. Java puts neither old nor signed
+ *       classes into a class archive, and verifies them at each start.
  *   <li>Native code for other systems than Linux is left out: nodes do not run there.
- *   <li>Bouncy Castle's security provider is left out. Heliograph does not use it, but Netty instantiates it whenever it
- *       is on the class path, which loads 600 classes.
+ *   <li>Bouncy Castle's security provider is left out. Heliograph does not use it, but Netty instantiates it whenever
+ *       it is on the class path, which loads 600 classes.
  * </ul>
  */
 final class DistributedLibrary {

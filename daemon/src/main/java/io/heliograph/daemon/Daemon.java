@@ -514,8 +514,8 @@ public final class Daemon implements AutoCloseable {
     }
 
     /**
-     * Forwards state changes to the delivery and the snapshot scheduler. The log applies entries while it opens, before the scheduler
-     * exists, so that the newest request for a snapshot is replayed in {@link #listen}.
+     * Forwards state changes to the delivery and the snapshot scheduler. The log applies entries while it opens, before
+     * the scheduler exists, so that the newest request for a snapshot is replayed in {@link #listen}.
      */
     private static final class DeferredStateListener implements StateListener {
 

@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's credentials for database servers, by type and cluster. Immutable: a reload creates another instance. New connections
- * pick up changed password and certificate files even without one.
+ * This node's credentials for database servers, by type and cluster. Immutable: a reload creates another instance. New
+ * connections pick up changed password and certificate files even without one.
  */
 final class DatabaseLogins {
 
@@ -136,7 +136,10 @@ final class DatabaseLogins {
                 null);
     }
 
-    /** The login for switchover and failover: {@code topology.admin}, or else the monitoring user. Null as for {@link #monitoring}. */
+    /**
+     * The login for switchover and failover: {@code topology.admin}, or else the monitoring user. Null as for
+     * {@link #monitoring}.
+     */
     @Nullable
     DatabaseLogin admin(HostPort server) {
         UserLogin admin = settings.admin();

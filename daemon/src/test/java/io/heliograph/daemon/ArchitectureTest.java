@@ -376,4 +376,18 @@ class ArchitectureTest {
                 .orShould()
                 .accessField(System.class, "err"));
     }
+
+    /** The formatter leaves Javadoc alone. */
+    @Test
+    void when_a_comment_is_long_then_it_wraps_at_the_width_of_the_formatter() throws IOException {
+        Pattern longComment = Pattern.compile("^(?=.{121})\\s*(/?\\*|//)");
+        for (String module : List.of("daemon", "raft-fsm", "kv-adapters", "integration-tests")) {
+            try (Stream<Path> files = Files.walk(Path.of("..", module, "src"))) {
+                for (Path file :
+                        files.filter(each -> each.toString().endsWith(".java")).toList()) {
+                    assertThat(Files.readAllLines(file)).as("%s", file).noneMatch(longComment.asPredicate());
+                }
+            }
+        }
+    }
 }

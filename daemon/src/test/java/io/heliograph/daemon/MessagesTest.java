@@ -29,8 +29,9 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 
 /**
- * Compares all log lines and error messages in the source code with {@code golden/messages.txt}, so that other tests need
- * not assert on sentences, and a review shows every new wording. {@code -Dheliograph.write-messages=true} updates the file.
+ * Compares all log lines and error messages in the source code with {@code golden/messages.txt}, so that other tests
+ * need not assert on sentences, and a review shows every new wording. {@code -Dheliograph.write-messages=true} updates
+ * the file.
  */
 class MessagesTest {
 
@@ -81,7 +82,9 @@ class MessagesTest {
         return sources;
     }
 
-    /** Collects string expressions in log calls, and in constructors and factories of exceptions, problems and outcomes. */
+    /**
+     * Collects string expressions in log calls, and in constructors and factories of exceptions, problems and outcomes.
+     */
     private static final class MessageScanner extends TreeScanner<Void, Set<String>> {
 
         @Override

@@ -12,8 +12,8 @@ import java.util.List;
  * Hands out free ports of 127.0.0.1; thread-safe.
  *
  * <p>The ports are below the ephemeral range, so that no outgoing connection takes the port of a server that is down.
- * No port is handed out twice, not even by JVMs that run side by side: a JVM claims a block of ports by listening on the
- * first of them until it exits.
+ * No port is handed out twice, not even by JVMs that run side by side: a JVM claims a block of ports by listening on
+ * the first of them until it exits.
  */
 public final class FreePorts {
 

@@ -4,11 +4,12 @@ import java.lang.management.ManagementFactory;
 import java.time.Duration;
 
 /**
- * Time limits of tests, in all modules. A limit is written for a machine that runs nothing but the tests. It grows with the number of
- * threads that compete for a core: there, a test may last longer, but must not fail. {@code -Dtests.slowdown=1} keeps all limits as written.
+ * Time limits of tests, in all modules. A limit is written for a machine that runs nothing but the tests. It grows with
+ * the number of threads that compete for a core: there, a test may last longer, but must not fail.
+ * {@code -Dtests.slowdown=1} keeps all limits as written.
  *
- * <p>Use it for the time in which something must happen. Do not use it for pauses, or for a limit that a timeout of the product must keep
- * unless that timeout grows, too.
+ * <p>Use it for the time in which something must happen. Do not use it for pauses, or for a limit that a timeout of the
+ * product must keep unless that timeout grows, too.
  */
 public final class Patience {
 

@@ -11,9 +11,9 @@ import java.util.stream.Stream;
 /**
  * The seeds of the simulations and fuzzers, in all modules.
  *
- * <p>The first seed is 0 unless {@code -Dtests.seed} sets another one. So a change is tested with the same histories as its parent
- * commit, and only the nightly run looks for new ones. {@code run-tests.sh} sets both properties of this class, with {@code --seed} and
- * {@code --histories}.
+ * <p>The first seed is 0 unless {@code -Dtests.seed} sets another one. So a change is tested with the same histories as
+ * its parent commit, and only the nightly run looks for new ones. {@code run-tests.sh} sets both properties of this
+ * class, with {@code --seed} and {@code --histories}.
  */
 public final class Seeds {
 
@@ -28,7 +28,8 @@ public final class Seeds {
     }
 
     /**
-     * The number of histories that a simulation runs. {@code -Dtests.histories} is {@code few} (the default), {@code many}, or a number.
+     * The number of histories that a simulation runs. {@code -Dtests.histories} is {@code few} (the default),
+     * {@code many}, or a number.
      *
      * @param few the number for the first tier
      * @param many the number for the nightly run
@@ -46,8 +47,8 @@ public final class Seeds {
      * Runs the histories of consecutive seeds, from {@link #first} on, and continues after a failed one.
      *
      * @param history runs the history of a seed, and throws if that fails; called by one thread per core
-     * @throws AssertionError with a line {@code failed seed N: problem} for each failed history, from which {@code run-tests.sh} makes the
-     *     command that repeats it. Its cause is the failure of the lowest seed.
+     * @throws AssertionError with a line {@code failed seed N: problem} for each failed history, from which
+     *     {@code run-tests.sh} makes the command that repeats it. Its cause is the failure of the lowest seed.
      */
     public static void check(int count, LongConsumer history) throws InterruptedException {
         AtomicLong next = new AtomicLong(first());

@@ -21,7 +21,10 @@ public final class ErrorMessages {
         return oneLine(failure, Throwable::getMessage);
     }
 
-    /** As {@link #oneLine(Throwable)}, with the message that a function gives for each exception; null for the name of its class. */
+    /**
+     * As {@link #oneLine(Throwable)}, with the message that a function gives for each exception; null for the name of
+     * its class.
+     */
     public static String oneLine(Throwable failure, Function<Throwable, @Nullable String> messages) {
         StringBuilder line = new StringBuilder();
         int depth = 0;

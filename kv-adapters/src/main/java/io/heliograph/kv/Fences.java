@@ -5,15 +5,18 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * Where a store keeps the <em>fence</em> of a write set: the revision that a later write must exceed. It outlasts a deletion in one of three ways.
+ * Where a store keeps the <em>fence</em> of a write set: the revision that a later write must exceed. It outlasts a
+ * deletion in one of three ways.
  *
  * <ul>
- *   <li>If keys have room for a revision (Consul, SQL), the head key is the fence, and a deletion leaves a {@link #tombstoneKey}.
+ *   <li>If keys have room for a revision (Consul, SQL), the head key is the fence, and a deletion leaves a
+ *       {@link #tombstoneKey}.
  *   <li>If they have none (ZooKeeper, etcd), the fence is a {@link #fenceKey}, which a deletion leaves in place.
  *   <li>If a write set is one object (Kubernetes), a deletion empties that object.
  * </ul>
  *
- * {@link WriteCondition#refusal} compares a write set with its fence, and {@link Owner#rejection} a group with the store's owner.
+ * {@link WriteCondition#refusal} compares a write set with its fence, and {@link Owner#rejection} a group with the
+ * store's owner.
  */
 public final class Fences {
 
@@ -36,7 +39,8 @@ public final class Fences {
     }
 
     /**
-     * The fence in a store with tombstones. A head that was created manually after a deletion has no revision, so its tombstone still counts.
+     * The fence in a store with tombstones. A head that was created manually after a deletion has no revision, so its
+     * tombstone still counts.
      *
      * @param head {@link Revision#NONE} if the key is missing, or has no revision; the same for {@code tombstone}
      */
@@ -44,7 +48,9 @@ public final class Fences {
         return head.equals(Revision.NONE) ? tombstone : head;
     }
 
-    /** The heads whose fence can give a key its revision: the key itself, then the paths above it, the closest first. */
+    /**
+     * The heads whose fence can give a key its revision: the key itself, then the paths above it, the closest first.
+     */
     public static List<String> possibleHeads(String key) {
         List<String> heads = new ArrayList<>();
         for (int end = key.length(); end > 0; end = key.lastIndexOf('/', end - 1)) {
@@ -54,7 +60,8 @@ public final class Fences {
     }
 
     /**
-     * The revision of a key in a store with {@link #fenceKey}s: that of the first of its {@link #possibleHeads} that has one.
+     * The revision of a key in a store with {@link #fenceKey}s: that of the first of its {@link #possibleHeads} that
+     * has one.
      *
      * @param fenceOfHead returns {@link Revision#NONE} for a head without a fence
      */

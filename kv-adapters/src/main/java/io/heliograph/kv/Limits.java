@@ -18,7 +18,10 @@ public final class Limits {
     /** First segment of the keys that Heliograph uses for its own data: owner, fences, tombstones. */
     public static final String RESERVED = "heliograph";
 
-    /** The only reserved key that a write set may have. A node that is the standby writer of a store keeps changing its value. */
+    /**
+     * The only reserved key that a write set may have. A node that is the standby writer of a store keeps changing its
+     * value.
+     */
     public static final String HEARTBEAT = RESERVED + "/standby-heartbeat";
 
     private Limits() {}

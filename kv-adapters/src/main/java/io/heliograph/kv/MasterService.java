@@ -9,7 +9,8 @@ import java.util.List;
  * @param name name of the service, a DNS label
  * @param tags tags of the service
  * @param cluster alias of the cluster
- * @param address IP address of the master; empty if it has none, or if the cluster is deleted: then there must be no service
+ * @param address IP address of the master; empty if it has none, or if the cluster is deleted: then there must be no
+ *     service
  * @param port port of the master
  */
 public record MasterService(String id, String name, List<String> tags, String cluster, String address, int port) {

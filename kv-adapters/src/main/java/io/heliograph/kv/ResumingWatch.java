@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link StoreAdapter#watch} for a store whose watches are streams that can end. It has no timer and no back-off: the adapter calls
- * {@link #resume} whenever the store has responded to a {@link StoreAdapter#ping}.
+ * Implements {@link StoreAdapter#watch} for a store whose watches are streams that can end. It has no timer and no
+ * back-off: the adapter calls {@link #resume} whenever the store has responded to a {@link StoreAdapter#ping}.
  *
  * <p>Threads: any.
  */
@@ -21,7 +21,10 @@ public final class ResumingWatch implements AutoCloseable {
         /** Whether changes can be missed from now on. */
         boolean hasEnded();
 
-        /** Whether the store does not permit it. The next attempt will most likely fail too, so it must not cause a drift check. */
+        /**
+         * Whether the store does not permit it. The next attempt will most likely fail too, so it must not cause a
+         * drift check.
+         */
         default boolean isDenied() {
             return false;
         }
@@ -36,7 +39,9 @@ public final class ResumingWatch implements AutoCloseable {
     private @Nullable Stream stream;
     private boolean isClosed;
 
-    /** @param opener gets the arguments of {@link StoreAdapter#watch}; returns empty if the store cannot be watched now */
+    /**
+     * @param opener gets the arguments of {@link StoreAdapter#watch}; returns empty if the store cannot be watched now
+     */
     public ResumingWatch(BiFunction<Collection<String>, Consumer<String>, Optional<Stream>> opener) {
         this.opener = opener;
     }

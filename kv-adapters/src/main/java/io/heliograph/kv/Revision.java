@@ -42,7 +42,10 @@ public record Revision(long value) implements Comparable<Revision> {
         return new Revision(epoch << INDEX_BITS | index);
     }
 
-    /** Parses a decimal number, as a store keeps it; {@link #NONE} for any other text, and for a number that is too high. */
+    /**
+     * Parses a decimal number, as a store keeps it; {@link #NONE} for any other text, and for a number that is too
+     * high.
+     */
     public static Revision parse(String text) {
         long number = text.matches("[0-9]{1,16}") ? Long.parseLong(text) : 0;
         return number > MAX_VALUE ? NONE : new Revision(number);

@@ -7,8 +7,8 @@ import java.util.regex.Pattern;
 /**
  * What Heliograph repeats of the text that an SQL server sends, be it a monitored database or a store.
  *
- * <p>Error messages quote statements and rows, with passwords and personal data. Their quotes can be nested or unbalanced, so that no part
- * of a message is safe to keep: an error is described by its code alone.
+ * <p>Error messages quote statements and rows, with passwords and personal data. Their quotes can be nested or
+ * unbalanced, so that no part of a message is safe to keep: an error is described by its code alone.
  *
  * <p>Threads: any.
  */
@@ -18,8 +18,8 @@ public final class ServerText {
     private static final Pattern NOT_IN_NAME = Pattern.compile("[^\\p{L}\\p{N}_$.@%:/+~-]");
 
     /**
-     * Codes, then their kind, close to the servers' own words. Sources: "Server Error Message Reference" of MySQL, "MariaDB Error Codes",
-     * and "PostgreSQL Error Codes".
+     * Codes, then their kind, close to the servers' own words. Sources: "Server Error Message Reference" of MySQL,
+     * "MariaDB Error Codes", and "PostgreSQL Error Codes".
      */
     private static final Map<String, String> KINDS = parse(
             """
@@ -95,7 +95,8 @@ public final class ServerText {
     }
 
     /**
-     * Describes an error, such as {@code Duplicate entry (error 1062)}. For an unlisted code, the text refers to the server's log.
+     * Describes an error, such as {@code Duplicate entry (error 1062)}. For an unlisted code, the text refers to the
+     * server's log.
      *
      * @param code the error number of MySQL or MariaDB, or the SQLSTATE of PostgreSQL; anything else is left out
      */
@@ -104,7 +105,10 @@ public final class ServerText {
                 + (code.matches("[0-9A-Z]{1,5}") ? " (error " + code + ")" : " (invalid error code)");
     }
 
-    /** A version, account, host or table name as one word of at most 100 characters. Spaces, quotes and markup become question marks. */
+    /**
+     * A version, account, host or table name as one word of at most 100 characters. Spaces, quotes and markup become
+     * question marks.
+     */
     public static String name(String text) {
         return NOT_IN_NAME
                 .matcher(text.substring(0, Math.min(text.length(), MAX_NAME)))

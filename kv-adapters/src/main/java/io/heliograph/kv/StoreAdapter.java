@@ -23,8 +23,8 @@ import java.util.function.Consumer;
  *
  * <h2>Threads</h2>
  *
- * {@link #writeAs} and {@link #write} are called by one thread at a time, all other methods by any thread at any time. An adapter
- * has no timer; its threads are those of its client library, or work for a call in progress.
+ * {@link #writeAs} and {@link #write} are called by one thread at a time, all other methods by any thread at any time.
+ * An adapter has no timer; its threads are those of its client library, or work for a call in progress.
  *
  * <h2>Time and failures</h2>
  *
@@ -62,7 +62,10 @@ public interface StoreAdapter extends AutoCloseable {
         return write(batch, WriteCondition.OLDER);
     }
 
-    /** Also writes if the store holds the same revision. This reverts manual changes, which leave the revision as it was. */
+    /**
+     * Also writes if the store holds the same revision. This reverts manual changes, which leave the revision as it
+     * was.
+     */
     default List<StoreResult> repair(List<WriteSet> batch) {
         return write(batch, WriteCondition.OLDER_OR_SAME);
     }

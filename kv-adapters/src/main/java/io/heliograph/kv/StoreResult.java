@@ -88,7 +88,8 @@ public sealed interface StoreResult {
     record Rejected(String reason) implements StoreResult {}
 
     /**
-     * The store works, but cannot publish this master. It names no other master of the cluster either. Other clusters are not affected.
+     * The store works, but cannot publish this master. It names no other master of the cluster either. Other clusters
+     * are not affected.
      *
      * @param reason the cause and the remedy, one line; "it" is the cluster
      * @param wasPublished whether the store has had this cluster before, so that applications may depend on it

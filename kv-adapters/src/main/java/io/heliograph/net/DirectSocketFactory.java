@@ -9,8 +9,8 @@ import java.net.SocketAddress;
 import javax.net.SocketFactory;
 
 /**
- * Creates sockets that ignore the JVM's SOCKS proxy ({@code -DsocksProxyHost}). JDBC drivers load this class by name. They and
- * OkHttp ask only for unconnected sockets; the other methods throw {@link UnsupportedOperationException}.
+ * Creates sockets that ignore the JVM's SOCKS proxy ({@code -DsocksProxyHost}). JDBC drivers load this class by name.
+ * They and OkHttp ask only for unconnected sockets; the other methods throw {@link UnsupportedOperationException}.
  *
  * <p>Threads: any.
  */

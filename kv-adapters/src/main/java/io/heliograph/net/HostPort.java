@@ -65,7 +65,10 @@ public record HostPort(String host, int port) {
         return shown.replaceAll("\\p{Cntrl}", "?");
     }
 
-    /** The generated method is several times slower without the optimizing compiler, and addresses are the keys of most maps. */
+    /**
+     * The generated method is several times slower without the optimizing compiler, and addresses are the keys of most
+     * maps.
+     */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof HostPort address && port == address.port && host.equals(address.host);

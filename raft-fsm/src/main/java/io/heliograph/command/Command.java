@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Command {
 
-    /** Types of command, with their numbers in the log. Numbers are never reused. A new type needs a {@link FormatLevel}. */
+    /**
+     * Types of command, with their numbers in the log. Numbers are never reused. A new type needs a
+     * {@link FormatLevel}.
+     */
     enum Type {
         BARRIER(1, Barrier.class),
         SET_MASTER(2, SetMaster.class),
@@ -95,8 +98,8 @@ public sealed interface Command {
      * @param register whether to register an unknown alias or to reject it
      * @param reason reason for the history; at most {@value #MAX_REASON} characters
      * @param decidedAt time on the proposing node, in milliseconds since 1970
-     * @param generation promotion number assigned by the failover tool; 0 for none. The command is rejected if the cluster has
-     *     a master of a higher generation, so late and repeated calls of the tool change nothing
+     * @param generation promotion number assigned by the failover tool; 0 for none. The command is rejected if the
+     *     cluster has a master of a higher generation, so late and repeated calls of the tool change nothing
      */
     record SetMaster(
             String alias,
@@ -119,13 +122,17 @@ public sealed interface Command {
     }
 
     /**
-     * Registers a cluster with its settings. If the alias is registered already, nothing changes, whatever its master and its settings are.
+     * Registers a cluster with its settings. If the alias is registered already, nothing changes, whatever its master
+     * and its settings are.
      *
      * @param settings null for an unmonitored cluster
      */
     record AddCluster(SetMaster command, @Nullable ClusterSettings settings) implements Command {}
 
-    /** Declares an alias that waits for its first master, so that {@link SetMaster} accepts it. Changes nothing for a registered cluster. */
+    /**
+     * Declares an alias that waits for its first master, so that {@link SetMaster} accepts it. Changes nothing for a
+     * registered cluster.
+     */
     record DeclareCluster(String alias) implements Command {
         public DeclareCluster {
             checkAlias(alias);
@@ -133,8 +140,8 @@ public sealed interface Command {
     }
 
     /**
-     * Replaces the settings of a registered cluster: a compare-and-set, because the proposer has checked the new settings against the
-     * servers. Ends no cooldown, and accepts no changed server identity.
+     * Replaces the settings of a registered cluster: a compare-and-set, because the proposer has checked the new
+     * settings against the servers. Ends no cooldown, and accepts no changed server identity.
      *
      * @param master the command is rejected if another server is the master
      * @param expected the command is rejected if the cluster has other settings; null for an unmonitored cluster
@@ -159,8 +166,8 @@ public sealed interface Command {
     /**
      * Publishes a master whose promotion the nodes have detected.
      *
-     * @param revision revision of the cluster that the decision is based on; with another one, nothing changes. The name of the
-     *     old master would not be enough: it may have become the master again
+     * @param revision revision of the cluster that the decision is based on; with another one, nothing changes. The
+     *     name of the old master would not be enough: it may have become the master again
      */
     record SetDetectedMaster(SetMaster command, long revision) implements Command {}
 
@@ -173,14 +180,15 @@ public sealed interface Command {
     record BlankMaster(String alias, long revision, long decidedAt) implements Command {}
 
     /**
-     * Begins a switchover or failover. Until {@link PromoteMaster}, no server of the cluster may be made writable. A failover also
-     * blanks the keys, unless it needs a hook, whose failure must change nothing: then {@link BlankMaster} follows.
-     * An automatic failover is rejected during a pause; one that names another server, also during a cooldown and
-     * the maintenance of either server, and unless a semi-sync cluster is protected.
+     * Begins a switchover or failover. Until {@link PromoteMaster}, no server of the cluster may be made writable. A
+     * failover also blanks the keys, unless it needs a hook, whose failure must change nothing: then
+     * {@link BlankMaster} follows. An automatic failover is rejected during a pause; one that names another server,
+     * also during a cooldown and the maintenance of either server, and unless a semi-sync cluster is protected.
      *
      * @param revision revision of the cluster that the decision is based on; with another one, nothing changes
      * @param decidedAt time on the proposing node, in milliseconds since 1970
-     * @param limit for the automatic failover of a dead master, the leader's setting; otherwise null. See {@link io.heliograph.fsm.RecentFailovers}
+     * @param limit for the automatic failover of a dead master, the leader's setting; otherwise null. See
+     *     {@link io.heliograph.fsm.RecentFailovers}
      */
     record BeginReparent(String alias, long revision, Reparent reparent, long decidedAt, @Nullable FailoverLimit limit)
             implements Command {
@@ -191,7 +199,8 @@ public sealed interface Command {
     }
 
     /**
-     * Lets the next automatic failover of each of these clusters exceed the {@link FailoverLimit}, if it starts within the limit's period.
+     * Lets the next automatic failover of each of these clusters exceed the {@link FailoverLimit}, if it starts within
+     * the limit's period.
      *
      * @param decidedAt time on the proposing node, in milliseconds since 1970
      */
@@ -215,8 +224,8 @@ public sealed interface Command {
      *
      * @param reparent {@link Reparent#id}; changes nothing unless this reparent is in the phase {@code DEMOTING}
      * @param roles the state for this master; changes nothing unless it has the current {@link RoleState#version}
-     * @param hasOldMasterReturned whether the old master is back read-only, and the candidate has everything that it has. Then an
-     *     automatic failover needs no protection, and ignores the cooldown, as if it kept the old master
+     * @param hasOldMasterReturned whether the old master is back read-only, and the candidate has everything that it
+     *     has. Then an automatic failover needs no protection, and ignores the cooldown, as if it kept the old master
      * @param steps for the timeline
      */
     record PromoteMaster(
@@ -242,10 +251,11 @@ public sealed interface Command {
     }
 
     /**
-     * Ends the running reparent at the operator's request. A switchover that has not published its candidate rolls back. Otherwise the
-     * servers stay as they are, and a cooldown keeps an automatic failover from starting again.
+     * Ends the running reparent at the operator's request. A switchover that has not published its candidate rolls
+     * back. Otherwise the servers stay as they are, and a cooldown keeps an automatic failover from starting again.
      *
-     * @param expected the command is rejected if another reparent is running, or this one in another phase; null skips the check
+     * @param expected the command is rejected if another reparent is running, or this one in another phase; null skips
+     *     the check
      * @param decidedAt time on the proposing node, in milliseconds since 1970
      */
     record AbortReparent(String alias, @Nullable Expected expected, long decidedAt) implements Command {
@@ -270,7 +280,8 @@ public sealed interface Command {
     record Rejoin(String alias, HostPort server, HostPort master) implements Command {}
 
     /**
-     * Begins an operator's {@link Rebuild}. Rejected if one is running on the server, or if the server or the donor is a donor already.
+     * Begins an operator's {@link Rebuild}. Rejected if one is running on the server, or if the server or the donor is
+     * a donor already.
      *
      * @param master the command is rejected if another server is the master, or it is changing
      * @param decidedAt time on the proposing node, in milliseconds since 1970
@@ -279,26 +290,30 @@ public sealed interface Command {
             implements Command {}
 
     /**
-     * Ends the rebuild of a server; changes nothing if none is running. Once the copy has begun, the server stays incomplete.
+     * Ends the rebuild of a server; changes nothing if none is running. Once the copy has begun, the server stays
+     * incomplete.
      *
      * @param decidedAt time on the proposing node, in milliseconds since 1970
      */
     record AbortRebuild(String alias, HostPort server, long decidedAt) implements Command {}
 
-    /** Records the operator's word that a member of the semi-sync set is stopped, so that it may leave. Changes nothing for another server. */
+    /**
+     * Records the operator's word that a member of the semi-sync set is stopped, so that it may leave. Changes nothing
+     * for another server.
+     */
     record DeclareStopped(String alias, HostPort server) implements Command {}
 
     /**
      * Records an operator's acknowledgement for a monitored cluster.
      *
-     * @param server drops the recorded identity and position of this server, so that its current data is accepted; null ends the
-     *     cooldown instead
+     * @param server drops the recorded identity and position of this server, so that its current data is accepted; null
+     *     ends the cooldown instead
      */
     record Acknowledge(String alias, @Nullable HostPort server) implements Command {}
 
     /**
-     * Begins or ends a pause of automatic failover, or the maintenance of a server. A pause ends each automatic failover that is not {@link
-     * Reparent.Fact#UNDER_WAY}.
+     * Begins or ends a pause of automatic failover, or the maintenance of a server. A pause ends each automatic
+     * failover that is not {@link Reparent.Fact#UNDER_WAY}.
      *
      * @param alias a monitored cluster; empty for all clusters
      * @param server in maintenance; null for the cluster
@@ -319,8 +334,8 @@ public sealed interface Command {
      * Ends the access of a caller.
      *
      * @param fileHashes hashes of tokens with this name in the tokens files of nodes: all nodes ignore them from now on
-     * @param otherAdmins hashes of the other tokens that can always create tokens; empty to skip the check. The command is rejected if
-     *     all of them are revoked, because two administrators can revoke each other at the same time
+     * @param otherAdmins hashes of the other tokens that can always create tokens; empty to skip the check. The command
+     *     is rejected if all of them are revoked, because two administrators can revoke each other at the same time
      */
     record RevokeToken(String name, List<String> fileHashes, List<String> otherAdmins) implements Command {
         public RevokeToken {
@@ -382,7 +397,8 @@ public sealed interface Command {
 
     /**
      * Raises the epoch and gives every write set a new revision, so that all are newer than what an earlier group left
-     * in the stores, including masters that are newer than a restored snapshot. Changes nothing if the epoch is that high already.
+     * in the stores, including masters that are newer than a restored snapshot. Changes nothing if the epoch is that
+     * high already.
      *
      * @param atLeast 1 to {@link Revision#MAX_EPOCH}
      */
@@ -393,11 +409,11 @@ public sealed interface Command {
     }
 
     /**
-     * Gives the group a number that distinguishes it from other groups of the same name, and raises the epoch for later writes.
-     * Every group needs a number before its first write; a group that has one keeps it.
+     * Gives the group a number that distinguishes it from other groups of the same name, and raises the epoch for later
+     * writes. Every group needs a number before its first write; a group that has one keeps it.
      *
-     * <p>Existing write sets keep their revisions. The new writes of a restored group are thus newer than those of another group that
-     * was restored from the same snapshot, and its old write sets do not overwrite them.
+     * <p>Existing write sets keep their revisions. The new writes of a restored group are thus newer than those of
+     * another group that was restored from the same snapshot, and its old write sets do not overwrite them.
      *
      * @param atLeast 1 to {@link Revision#MAX_EPOCH}
      * @param group number of the group; not 0
@@ -412,8 +428,8 @@ public sealed interface Command {
     }
 
     /**
-     * Takes over a master that a store got after the snapshot that this group was restored from; registers an unknown cluster. Changes nothing
-     * if the group knows a newer one.
+     * Takes over a master that a store got after the snapshot that this group was restored from; registers an unknown
+     * cluster. Changes nothing if the group knows a newer one.
      *
      * @param stored revision of the master in the store
      */
@@ -437,8 +453,8 @@ public sealed interface Command {
     }
 
     /**
-     * Commands of different clusters in one log entry. They are applied in order, and each is accepted or rejected on its own. They share the entry's index,
-     * and so their revision; that is why no cluster may have two.
+     * Commands of different clusters in one log entry. They are applied in order, and each is accepted or rejected on
+     * its own. They share the entry's index, and so their revision; that is why no cluster may have two.
      *
      * @param commands 1 to {@value #MAX_COMMANDS}, each with a different {@link #aliasOf alias}
      */

@@ -8,11 +8,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Temporary restrictions on the automatic failover of a cluster. Each one expires by itself, and configuring the cluster ends none.
- * Times are in milliseconds since 1970, by the clock of the node that proposed the command.
+ * Temporary restrictions on the automatic failover of a cluster. Each one expires by itself, and configuring the
+ * cluster ends none. Times are in milliseconds since 1970, by the clock of the node that proposed the command.
  *
  * @param pauses at most one for each server and one for the cluster; sorted
- * @param cooldownUntil end of the cooldown after the last automatic failover; 0 if there was none, or an operator acknowledged it
+ * @param cooldownUntil end of the cooldown after the last automatic failover; 0 if there was none, or an operator
+ *     acknowledged it
  */
 public record FailoverRestrictions(List<Pause> pauses, long cooldownUntil) {
 

@@ -3,10 +3,12 @@ package io.heliograph.command;
 import java.util.Map;
 
 /**
- * Levels of the format of commands and snapshots. The level of a group is the highest one that all its members can read. It is
- * part of the replicated state, starts at {@link #FIRST} and never falls. Commands of a higher level are not written.
+ * Levels of the format of commands and snapshots. The level of a group is the highest one that all its members can
+ * read. It is part of the replicated state, starts at {@link #FIRST} and never falls. Commands of a higher level are
+ * not written.
  *
- * <p>A format that changes after a release gets the next level in {@link #SUPPORTED}. {@code CONTRIBUTING.md} describes how.
+ * <p>A format that changes after a release gets the next level in {@link #SUPPORTED}. {@code CONTRIBUTING.md} describes
+ * how.
  */
 public final class FormatLevel {
 

@@ -10,8 +10,8 @@ import java.util.List;
  * @param kind selects the protocol of the probes
  * @param servers the master and its replicas; 2 to {@value #MAX_SERVERS}, sorted
  * @param placement their data centres, and which ones to prefer
- * @param lastReplicas servers whose promotion by another tool is accepted, because they replicated from the master when it was last
- *     healthy; sorted
+ * @param lastReplicas servers whose promotion by another tool is accepted, because they replicated from the master when
+ *     it was last healthy; sorted
  * @param known identity and position of the master and the last replicas; sorted
  */
 public record Monitoring(

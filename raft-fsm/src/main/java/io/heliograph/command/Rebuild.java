@@ -8,13 +8,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replacement of one server's data by a copy, running or ended. It is part of the {@link RoleState}, so that a new leader continues it.
- * {@code docs/design/rebuild.md} has the phases, and what a crash leaves behind in each.
+ * The replacement of one server's data by a copy, running or ended. It is part of the {@link RoleState}, so that a new
+ * leader continues it. {@code docs/design/rebuild.md} has the phases, and what a crash leaves behind in each.
  *
  * @param id the {@link RoleState#version} on which it began
  * @param erasure null before {@link Phase#COPYING}
  * @param waitingFor null while it makes progress
- * @param timeline oldest first, beginning with the attempts that have failed before it; at most {@value Reparent#MAX_STEPS} steps
+ * @param timeline oldest first, beginning with the attempts that have failed before it; at most
+ *     {@value Reparent#MAX_STEPS} steps
  */
 public record Rebuild(
         long id,
@@ -108,7 +109,8 @@ public record Rebuild(
      * @param master the master that the server was compared with
      * @param runId the {@link KnownServer#runId} of the server's process; empty if none was running
      * @param gtids every transaction that the server may have, including those in its relay log
-     * @param previousClone identifies the last clone into the server, so that it is not taken for this one; empty for none
+     * @param previousClone identifies the last clone into the server, so that it is not taken for this one; empty for
+     *     none
      * @param wasIncomplete whether an earlier attempt had set {@link RoleState.Flag#INCOMPLETE}
      */
     public record Erasure(

@@ -1,11 +1,12 @@
 package io.heliograph.command;
 
 /**
- * Identifies the relay log of a replica within one server process. A comparison of two readings shows whether the replica
- * has discarded its relay log in between. Reconnects, and restarts of one replication thread, keep the identity.
+ * Identifies the relay log of a replica within one server process. A comparison of two readings shows whether the
+ * replica has discarded its relay log in between. Reconnects, and restarts of one replication thread, keep the
+ * identity.
  *
- * @param file 0 while the relay log has no transaction of the source. Otherwise 1 on MySQL, and on MariaDB the number of
- *     the file that the applier reads. A new relay log numbers its files from 1 again
+ * @param file 0 while the relay log has no transaction of the source. Otherwise 1 on MySQL, and on MariaDB the number
+ *     of the file that the applier reads. A new relay log numbers its files from 1 again
  * @param start on MariaDB, the byte position in the source's binary log at which that file begins. On MySQL, the number
  *     of the source's first retrieved GTID. It is compared only for equality
  * @param threadStarts how many {@code START SLAVE} statements the process has run; {@link #NOT_COUNTED} on MySQL
@@ -32,8 +33,8 @@ public record RelayLog(long file, long start, long threadStarts) {
     }
 
     /**
-     * Whether this reading should replace the recorded one, because a new relay log would soon overtake the recorded file
-     * number. It waits until the number has doubled, so that a server which rotates often causes few commits.
+     * Whether this reading should replace the recorded one, because a new relay log would soon overtake the recorded
+     * file number. It waits until the number has doubled, so that a server which rotates often causes few commits.
      */
     public boolean hasOutgrown(RelayLog recorded) {
         return file > 0 && file / 2 >= recorded.file;

@@ -9,14 +9,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A switchover or failover of a monitored cluster, running or completed. It is part of the replicated state, so that a new leader resumes
- * it.
+ * A switchover or failover of a monitored cluster, running or completed. It is part of the replicated state, so that a
+ * new leader resumes it.
  *
  * @param id log index of the command that began it; 0 until that command is applied
- * @param to the new master; equal to {@code from} until a failover without a named candidate has chosen one, and after a rollback or an
- *     abort before the promotion
- * @param earlierMasters the masters that unfinished previous reparents have replaced, newest first. They may return writable, and servers
- *     may still replicate from them
+ * @param to the new master; equal to {@code from} until a failover without a named candidate has chosen one, and after
+ *     a rollback or an abort before the promotion
+ * @param earlierMasters the masters that unfinished previous reparents have replaced, newest first. They may return
+ *     writable, and servers may still replicate from them
  * @param reason for the history; after a rollback, its cause
  * @param by the caller; may be empty
  * @param timeline oldest first; at most {@value #MAX_STEPS} steps
@@ -34,7 +34,10 @@ public record Reparent(
         String by,
         List<Step> timeline) {
 
-    /** A longer timeline drops the oldest step of its most frequent type, so that the promotion and the end are always kept. */
+    /**
+     * A longer timeline drops the oldest step of its most frequent type, so that the promotion and the end are always
+     * kept.
+     */
     public static final int MAX_STEPS = 100;
 
     /** Type of operation, with its number in the log. */
@@ -73,7 +76,10 @@ public record Reparent(
         PROMOTING(2),
         /** The promotion is finished, and is never repeated. The other servers become replicas of the new master. */
         REPOINTING(4),
-        /** The reachable servers have been repointed, or the operator has aborted the reparent. {@link RoleState} has what remains to do. */
+        /**
+         * The reachable servers have been repointed, or the operator has aborted the reparent. {@link RoleState} has
+         * what remains to do.
+         */
         DONE(3);
 
         private final int wireId;
@@ -91,12 +97,15 @@ public record Reparent(
      * What was true when the reparent began, and cannot be read from the servers later.
      *
      * @param semiSync the semi-sync settings of the old master, which the new one inherits
-     * @param isAsynchronous whether commits can complete without ACKs despite these settings, for example after a short timeout
-     * @param witnesses for a manual failover, the servers that were reachable: each must report its GTID set before a promotion
-     * @param runningReceivers replicas whose receiver is to run afterwards; one that the operator had stopped stays stopped
+     * @param isAsynchronous whether commits can complete without ACKs despite these settings, for example after a short
+     *     timeout
+     * @param witnesses for a manual failover, the servers that were reachable: each must report its GTID set before a
+     *     promotion
+     * @param runningReceivers replicas whose receiver is to run afterwards; one that the operator had stopped stays
+     *     stopped
      * @param runningAppliers the same for the applier
-     * @param minimumGtids for an automatic failover with asynchronous replication, the GTID set that a candidate needs to stay within the
-     *     maximum data loss; otherwise empty
+     * @param minimumGtids for an automatic failover with asynchronous replication, the GTID set that a candidate needs
+     *     to stay within the maximum data loss; otherwise empty
      */
     public record Baseline(
             SemiSync semiSync,
@@ -128,9 +137,15 @@ public record Reparent(
         SKIPS_FENCE(5),
         /** The operator has asked that no hook run. */
         SKIPS_HOOKS(6),
-        /** The leader may have changed a server, or started the fence hook. Until then, a pause ends an automatic failover. */
+        /**
+         * The leader may have changed a server, or started the fence hook. Until then, a pause ends an automatic
+         * failover.
+         */
         UNDER_WAY(7),
-        /** It began with a reachable, read-only master, and was not counted towards the limit. If that master dies, another failover replaces it. */
+        /**
+         * It began with a reachable, read-only master, and was not counted towards the limit. If that master dies,
+         * another failover replaces it.
+         */
         REPROMOTION(8),
         /** The operator has forced a failover to a replica that could not apply its relay log at that time. */
         DISCARDS_RELAY_LOG(9);
@@ -150,7 +165,8 @@ public record Reparent(
      * What a later leader, or another node, needs to know. The timeline tells the operator of it, but can drop steps.
      *
      * @param facts in the order of their declaration
-     * @param postPromoteFailure null until that hook has ended; empty if it succeeded; otherwise one line for the operator
+     * @param postPromoteFailure null until that hook has ended; empty if it succeeded; otherwise one line for the
+     *     operator
      * @param waitingFor null while the reparent makes progress
      */
     public record Progress(Set<Fact> facts, @Nullable String postPromoteFailure, @Nullable Wait waitingFor) {
@@ -219,7 +235,10 @@ public record Reparent(
         return with(Progress.of(fact));
     }
 
-    /** Returns the semi-sync settings that a safety rule may rely on; {@link Baseline#semiSync} has those that follow the role. */
+    /**
+     * Returns the semi-sync settings that a safety rule may rely on; {@link Baseline#semiSync} has those that follow
+     * the role.
+     */
     public SemiSync semiSync() {
         return baseline.isAsynchronous() ? SemiSync.NONE : baseline.semiSync();
     }

@@ -15,13 +15,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the leader's reconciler keeps in the Raft log about a monitored cluster, so that any later leader can continue: the semi-sync set,
- * whether it protects the cluster, and the work that is pending on each server. Immutable.
+ * What the leader's reconciler keeps in the Raft log about a monitored cluster, so that any later leader can continue:
+ * the semi-sync set, whether it protects the cluster, and the work that is pending on each server. Immutable.
  *
- * <p>The invariant: <b>while the cluster is {@link Protection#PROTECTED}, the {@link Flag#MEMBER}s include every replica that can hold the
- * only copy of an acknowledged write.</b>
+ * <p>The invariant: <b>while the cluster is {@link Protection#PROTECTED}, the {@link Flag#MEMBER}s include every
+ * replica that can hold the only copy of an acknowledged write.</b>
  *
- * @param version counts the changes, and the reparents that have begun. A command that is based on another version changes nothing
+ * @param version counts the changes, and the reparents that have begun. A command that is based on another version
+ *     changes nothing
  * @param servers has no entry for a server about which there is nothing to record
  */
 public record RoleState(long version, Protection protection, Map<HostPort, Server> servers) {
@@ -30,13 +31,19 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
 
     /** Whether an automatic failover may rely on semi-sync ACKs. Each value has a fixed number in the log. */
     public enum Protection {
-        /** It may not. The leader works towards {@link #PROTECTED}. Also the value for a cluster without lossless automatic failover. */
+        /**
+         * It may not. The leader works towards {@link #PROTECTED}. Also the value for a cluster without lossless
+         * automatic failover.
+         */
         UNPROTECTED(1),
         /** The master's commits wait for ACKs, and enough members have every earlier commit. */
         PROTECTED(2),
         /** Too few replicas send ACKs. Only in this state may the leader turn semi-sync off on the master. */
         COMMITTING_ALONE(3),
-        /** The leader makes the master read-only, disconnects the clients whose commits hang, and makes it writable again. */
+        /**
+         * The leader makes the master read-only, disconnects the clients whose commits hang, and makes it writable
+         * again.
+         */
         RELEASING_COMMITS(4);
 
         private final int wireId;
@@ -56,7 +63,9 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         MEMBER(1),
         /** This member may have lost writes that it had acknowledged: it has restarted, or discarded its relay log. */
         UNVERIFIED(2),
-        /** Its last process started with ACKs on, so that the end of that process does not prove that it will send none. */
+        /**
+         * Its last process started with ACKs on, so that the end of that process does not prove that it will send none.
+         */
         STARTS_WITH_ACKS(3),
         /** The operator has declared it stopped, and the leader has not reached it since. */
         DECLARED_STOPPED(4),
@@ -64,11 +73,17 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         REPLACED(5),
         /** No leader has seen this replaced master read-only. */
         UNFENCED(6),
-        /** It is to be repointed to the master: an old master, one of its replicas, an orphan, or the server of {@code heliograph rejoin}. */
+        /**
+         * It is to be repointed to the master: an old master, one of its replicas, an orphan, or the server of
+         * {@code heliograph rejoin}.
+         */
         REJOIN(7),
         /** It has transactions that the master lacks, so that it could not rejoin, or should not have been attached. */
         ERRANT(8),
-        /** The leader stops its receiver, or has stopped it, and any leader starts it again. Other stopped receivers are the operator's. */
+        /**
+         * The leader stops its receiver, or has stopped it, and any leader starts it again. Other stopped receivers are
+         * the operator's.
+         */
         START_RECEIVER(9),
         /** As {@link #START_RECEIVER}, for the applier. */
         START_APPLIER(10),
@@ -76,30 +91,47 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         ENABLE_EVENTS(11),
         /** This new master inherits semi-sync without lossless automatic failover, and has not had enough ACKs yet. */
         ENABLE_SEMI_SYNC(12),
-        /** Its {@link #REJOIN} waits, because it has not applied transactions that the master has purged from its binary log. */
+        /**
+         * Its {@link #REJOIN} waits, because it has not applied transactions that the master has purged from its binary
+         * log.
+         */
         NEEDS_PURGED(13),
-        /** It had transactions that its master had lost, or was down and may have had them, when that master began to reuse their GTIDs. Only the operator can compare its data. */
+        /**
+         * It had transactions that its master had lost, or was down and may have had them, when that master began to
+         * reuse their GTIDs. Only the operator can compare its data.
+         */
         MAY_HAVE_DIVERGED(14),
-        /** A {@link Rebuild} may have erased its data, and has not finished. Only another one, or the operator's word, clears this. */
+        /**
+         * A {@link Rebuild} may have erased its data, and has not finished. Only another one, or the operator's word,
+         * clears this.
+         */
         INCOMPLETE(15),
         /** A clone that is no longer wanted may still be running on it. */
         STOP_CLONE(16),
-        /** A lossless failover has replaced it, and nothing suggests that an application was told of a transaction that only it has. */
+        /**
+         * A lossless failover has replaced it, and nothing suggests that an application was told of a transaction that
+         * only it has.
+         */
         NO_ACKNOWLEDGED_LOSS(17),
         /** The process that such a failover replaced has been seen again, still waiting for ACKs. */
         SEEN_AWAITING_ACKS(18),
-        /** A failover repoints it to a donor, or has done so. Unlike an intermediate master, that source is not kept. */
+        /**
+         * A failover repoints it to a donor, or has done so. Unlike an intermediate master, that source is not kept.
+         */
         BELOW_DONOR(19),
-        /** It has transactions that its master lost in a restart, or is down and may have them. That is harmless until the master accepts writes again, and reuses their GTIDs. */
+        /**
+         * It has transactions that its master lost in a restart, or is down and may have them. That is harmless until
+         * the master accepts writes again, and reuses their GTIDs.
+         */
         AHEAD_OF_MASTER(20),
         /**
-         * This master may still wait indefinitely for ACKs, although lossless automatic failover has been turned off. The leader clears the flag
-         * once commits cannot block.
+         * This master may still wait indefinitely for ACKs, although lossless automatic failover has been turned off.
+         * The leader clears the flag once commits cannot block.
          */
         SEMI_SYNC_LEFT_ON(21),
         /**
-         * After a restart, this master may lack acknowledged commits. Either the recorded process does not flush them, or a
-         * later process has shown signs of a loss.
+         * After a restart, this master may lack acknowledged commits. Either the recorded process does not flush them,
+         * or a later process has shown signs of a loss.
          */
         NOT_DURABLE(22);
 
@@ -117,13 +149,15 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
     /**
      * @param runId the {@link KnownServer#runId} of the process that the flags are about; empty if unknown
      * @param relayLog the relay log in which this member keeps what it acknowledges to the master
-     * @param formerSources earlier masters to which it may still send ACKs, because it has not been repointed; sorted. It is a member again
-     *     if one of them is promoted
-     * @param fencedGtids with {@link Flag#NO_ACKNOWLEDGED_LOSS}, its GTID set when a leader first saw it read-only; empty before that
-     * @param ambiguousGtids errant transactions that it has, or may have, and whose GTIDs another server can reuse: a rebuild has erased them there, or
-     *     they have that server's id. After the reuse, a comparison with the master no longer shows them
-     * @param errantGtids its errant transactions that originated on other servers, as last seen. Their origin can lose them, become the master, and reuse their
-     *     GTIDs while this server is down
+     * @param formerSources earlier masters to which it may still send ACKs, because it has not been repointed; sorted.
+     *     It is a member again if one of them is promoted
+     * @param fencedGtids with {@link Flag#NO_ACKNOWLEDGED_LOSS}, its GTID set when a leader first saw it read-only;
+     *     empty before that
+     * @param ambiguousGtids errant transactions that it has, or may have, and whose GTIDs another server can reuse: a
+     *     rebuild has erased them there, or they have that server's id. After the reuse, a comparison with the master
+     *     no longer shows them
+     * @param errantGtids its errant transactions that originated on other servers, as last seen. Their origin can lose
+     *     them, become the master, and reuse their GTIDs while this server is down
      * @param rebuild the running or last one; null for none
      */
     public record Server(
@@ -220,7 +254,10 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
                 .toList());
     }
 
-    /** Whether a server is being rebuilt, or is {@link Flag#INCOMPLETE}. It may then be no candidate, donor or new member, and gets no reads. */
+    /**
+     * Whether a server is being rebuilt, or is {@link Flag#INCOMPLETE}. It may then be no candidate, donor or new
+     * member, and gets no reads.
+     */
     public boolean isOutOfService(HostPort server) {
         return has(server, Flag.INCOMPLETE) || runningRebuild(server).isPresent();
     }
@@ -495,8 +532,9 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
     }
 
     /**
-     * What a group keeps when it is restored from an old snapshot: the {@link #restoredFacts}, the replaced masters, and whether those are to rejoin.
-     * Any of them may have been promoted again since, so their processes are forgotten: each is fenced only beside a published master that is writable.
+     * What a group keeps when it is restored from an old snapshot: the {@link #restoredFacts}, the replaced masters,
+     * and whether those are to rejoin. Any of them may have been promoted again since, so their processes are
+     * forgotten: each is fenced only beside a published master that is writable.
      */
     public RoleState restored() {
         RoleState next = restoredFacts();
@@ -507,8 +545,9 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
     }
 
     /**
-     * The part of {@link #restored} that is safe without a pause: facts about a server that probes cannot rediscover. They may be out of date, but
-     * without them a diverged replica could be promoted. Running rebuilds are aborted, and incomplete servers stay out of service.
+     * The part of {@link #restored} that is safe without a pause: facts about a server that probes cannot rediscover.
+     * They may be out of date, but without them a diverged replica could be promoted. Running rebuilds are aborted, and
+     * incomplete servers stay out of service.
      */
     public RoleState restoredFacts() {
         RoleState next = NONE;
@@ -532,7 +571,10 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
         return next;
     }
 
-    /** Drops the work of an unfinished reparent, because the operator takes over. Replaced masters are still fenced, but one that has yet to rejoin is not rebuilt automatically. */
+    /**
+     * Drops the work of an unfinished reparent, because the operator takes over. Replaced masters are still fenced, but
+     * one that has yet to rejoin is not rebuilt automatically.
+     */
     public RoleState withoutRepointing() {
         return forEach(
                 (state, server) -> (has(server, Flag.REJOIN) ? state.without(server, Flag.NO_ACKNOWLEDGED_LOSS) : state)
@@ -547,8 +589,8 @@ public record RoleState(long version, Protection protection, Map<HostPort, Serve
     }
 
     /**
-     * The state for another master. The members stay, and remember the old master as a source; servers that remember the new master are
-     * members again. The cluster is not protected.
+     * The state for another master. The members stay, and remember the old master as a source; servers that remember
+     * the new master are members again. The cluster is not protected.
      */
     public RoleState withMaster(HostPort old, HostPort master) {
         RoleState next = forEach((state, server) -> {

@@ -18,7 +18,9 @@ public record Step(long time, Type type, String text) {
 
     /** With its number in the log. */
     public enum Type {
-        /** Applications could no longer write: the last sign of life of a dead master, or the demotion of a live one. */
+        /**
+         * Applications could no longer write: the last sign of life of a dead master, or the demotion of a live one.
+         */
         WRITES_STOPPED(1),
         STARTED(2),
         HOOK(3),
@@ -62,7 +64,10 @@ public record Step(long time, Type type, String text) {
         text = text.substring(0, Math.min(text.length(), Command.MAX_REASON));
     }
 
-    /** Returns the milliseconds from {@link Type#WRITES_STOPPED} to {@link Type#PROMOTED}; empty unless the timeline has both. */
+    /**
+     * Returns the milliseconds from {@link Type#WRITES_STOPPED} to {@link Type#PROMOTED}; empty unless the timeline has
+     * both.
+     */
     public static Optional<Long> outageMillis(List<Step> timeline) {
         return timeOf(Type.WRITES_STOPPED, timeline)
                 .flatMap(stopped -> timeOf(Type.PROMOTED, timeline).map(promoted -> Math.max(0, promoted - stopped)));

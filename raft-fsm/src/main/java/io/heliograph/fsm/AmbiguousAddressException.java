@@ -5,7 +5,10 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** An address that should select one cluster matches several. Choosing one could change, or report on, the wrong cluster. */
+/**
+ * An address that should select one cluster matches several. Choosing one could change, or report on, the wrong
+ * cluster.
+ */
 public final class AmbiguousAddressException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

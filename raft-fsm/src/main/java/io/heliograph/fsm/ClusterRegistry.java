@@ -61,7 +61,8 @@ public final class ClusterRegistry {
      * Finds a cluster by alias, by {@code host:port} of its master, or by name, in this order. Adds the port of MySQL
      * to a host without port, because scripts pass the host name of their machine.
      *
-     * @throws AmbiguousAddressException if the hint is no alias, and several clusters have that master, or else that name
+     * @throws AmbiguousAddressException if the hint is no alias, and several clusters have that master, or else that
+     *     name
      */
     public Optional<RegisteredCluster> find(String hint) {
         return find(hint, address -> aliasesAt(MASTER, address));
@@ -135,7 +136,10 @@ public final class ClusterRegistry {
         return monitoring == null ? List.of() : monitoring.servers();
     }
 
-    /** Adds before it removes, so that a concurrent reader always finds a server that stays; it needs that for the login. */
+    /**
+     * Adds before it removes, so that a concurrent reader always finds a server that stays; it needs that for the
+     * login.
+     */
     private void updateServerIndex(String alias, List<HostPort> before, List<HostPort> after) {
         if (before.equals(after)) {
             return;
@@ -156,7 +160,10 @@ public final class ClusterRegistry {
         return toReconcile.values();
     }
 
-    /** Returns the declared aliases that wait for their first master, sorted; a live view. They are not registered, and have no keys. */
+    /**
+     * Returns the declared aliases that wait for their first master, sorted; a live view. They are not registered, and
+     * have no keys.
+     */
     public Set<String> waiting() {
         return Collections.unmodifiableSet(waiting);
     }

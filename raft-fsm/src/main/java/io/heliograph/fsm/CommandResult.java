@@ -33,7 +33,8 @@ public sealed interface CommandResult {
      * The command was rejected and changed nothing.
      *
      * @param message one line for the operator
-     * @param actual current master for {@link Reason#UNEXPECTED_MASTER} and {@link Reason#OLD_GENERATION}, otherwise null
+     * @param actual current master for {@link Reason#UNEXPECTED_MASTER} and {@link Reason#OLD_GENERATION}, otherwise
+     *     null
      */
     record Refused(Reason reason, String message, @Nullable HostPort actual) implements CommandResult {}
 

@@ -41,7 +41,9 @@ public final class DesiredState {
 
     /** See {@link #inherited(String)}. The state machine changes an entry after its write set. */
     final NavigableMap<String, Revision> inherited = new ConcurrentSkipListMap<>();
-    /** Epoch of the snapshot that the group was restored from; 0 if it was not restored, or overwrites what is newer. */
+    /**
+     * Epoch of the snapshot that the group was restored from; 0 if it was not restored, or overwrites what is newer.
+     */
     volatile long snapshotEpoch;
 
     DesiredState(ClusterRegistry clusters) {
@@ -54,8 +56,9 @@ public final class DesiredState {
     }
 
     /**
-     * For a master that a restored group knows only from its predecessor, returns the revision that it had there. A store with a higher revision
-     * of an earlier epoch has a newer master, even if this group has given the write set a new revision since. Call it before {@link #get}.
+     * For a master that a restored group knows only from its predecessor, returns the revision that it had there. A
+     * store with a higher revision of an earlier epoch has a newer master, even if this group has given the write set a
+     * new revision since. Call it before {@link #get}.
      */
     public Optional<Revision> inherited(String head) {
         return Optional.ofNullable(inherited.get(head));
@@ -66,7 +69,10 @@ public final class DesiredState {
         return snapshotEpoch > 0;
     }
 
-    /** Whether a master that an earlier group wrote with this revision is newer than all that this group knows of the head. */
+    /**
+     * Whether a master that an earlier group wrote with this revision is newer than all that this group knows of the
+     * head.
+     */
     public boolean isOutdatedBy(String head, Revision stored) {
         Optional<Revision> own = inherited(head);
         // the operator has removed or renamed such a cluster since the restore

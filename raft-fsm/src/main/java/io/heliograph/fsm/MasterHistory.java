@@ -18,7 +18,10 @@ public final class MasterHistory {
 
     public static final int CAPACITY = 1000;
 
-    /** Every snapshot contains the history, so that the oldest entries lose their timelines when all together exceed this many characters. */
+    /**
+     * Every snapshot contains the history, so that the oldest entries lose their timelines when all together exceed
+     * this many characters.
+     */
     static final int MAX_TIMELINE_CHARS = 1_000_000;
 
     private volatile List<MasterChange> history = List.of();

@@ -9,7 +9,8 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The automatic failovers that count towards the {@link FailoverLimit}. Immutable; times are in milliseconds since 1970.
+ * The automatic failovers that count towards the {@link FailoverLimit}. Immutable; times are in milliseconds since
+ * 1970.
  *
  * @param lossy when those that may lose data started
  * @param lossless when those started that lose none, but run the fence hook

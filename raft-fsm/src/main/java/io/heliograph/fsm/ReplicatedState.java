@@ -34,7 +34,9 @@ public final class ReplicatedState {
         this.lastIndex = lastIndex;
     }
 
-    /** Copies one cluster with its write set, if it is registered, the pause of all clusters, and the recent failovers. */
+    /**
+     * Copies one cluster with its write set, if it is registered, the pause of all clusters, and the recent failovers.
+     */
     ReplicatedState excerpt(String alias) {
         ReplicatedState copy = new ReplicatedState(epoch, lastIndex);
         copy.pausedUntil = pausedUntil;
@@ -77,14 +79,18 @@ public final class ReplicatedState {
         return Math.max(pausedUntil, cluster.restrictions().pausedUntil(null));
     }
 
-    /** Whether automatic failover is still paused because of a restore. Only {@code resume} ends that pause; another pause does not replace it. */
+    /**
+     * Whether automatic failover is still paused because of a restore. Only {@code resume} ends that pause; another
+     * pause does not replace it.
+     */
     public boolean isPausedByRestore() {
         return pausedUntil >= INDEFINITELY;
     }
 
     /**
-     * Whether the cluster's keys are empty, and its master may have been replaced after the snapshot that this group was restored from. That holds
-     * until a master is published; for keys that this group has emptied itself, only while it {@link #isPausedByRestore}.
+     * Whether the cluster's keys are empty, and its master may have been replaced after the snapshot that this group
+     * was restored from. That holds until a master is published; for keys that this group has emptied itself, only
+     * while it {@link #isPausedByRestore}.
      */
     public boolean isBlankUntilConfirmed(RegisteredCluster cluster) {
         return isBlank(cluster)

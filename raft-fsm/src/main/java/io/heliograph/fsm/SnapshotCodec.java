@@ -19,12 +19,13 @@ import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /**
- * Binary format of the replicated state. Big-endian: the letters {@code HGST}, int {@link FormatLevel} of the group, group name, long
- * epoch, long last index, byte {@link ReplicatedState#isRestored}, long group number, write sets sorted by head,
- * clusters sorted by alias, history oldest first, tokens sorted by name, revoked hashes, long {@link ReplicatedState#notified}, long
- * {@link ReplicatedState#pausedUntil}, the {@link RecentFailovers}; only if {@link DesiredState#keepsNewerMasters} or a cluster waits, the long epoch of the restored snapshot and the
- * {@link DesiredState#inherited(String) inherited} heads with their revisions; the {@link ClusterRegistry#waiting} aliases, if there are any;
- * and the CRC32C of all this as an int.
+ * Binary format of the replicated state. Big-endian: the letters {@code HGST}, int {@link FormatLevel} of the group,
+ * group name, long epoch, long last index, byte {@link ReplicatedState#isRestored}, long group number, write sets
+ * sorted by head, clusters sorted by alias, history oldest first, tokens sorted by name, revoked hashes, long
+ * {@link ReplicatedState#notified}, long {@link ReplicatedState#pausedUntil}, the {@link RecentFailovers}; only if
+ * {@link DesiredState#keepsNewerMasters} or a cluster waits, the long epoch of the restored snapshot and the
+ * {@link DesiredState#inherited(String) inherited} heads with their revisions; the {@link ClusterRegistry#waiting}
+ * aliases, if there are any; and the CRC32C of all this as an int.
  */
 final class SnapshotCodec {
 

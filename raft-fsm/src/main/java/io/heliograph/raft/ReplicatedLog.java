@@ -87,8 +87,8 @@ public interface ReplicatedLog extends AutoCloseable {
     }
 
     /**
-     * Adds, removes or replaces one member. Works on every node, as {@link #append} does. Takes effect when appended, and is final
-     * when committed. A leader that is to be removed or replaced transfers leadership first.
+     * Adds, removes or replaces one member. Works on every node, as {@link #append} does. Takes effect when appended,
+     * and is final when committed. A leader that is to be removed or replaced transfers leadership first.
      *
      * @return {@code REFUSED} for an invalid change, {@code UNAVAILABLE} during another one
      */

@@ -696,7 +696,9 @@ class StateMachineReparentTest {
 
     // ---- the failover limit
 
-    /** Adds an asynchronous cluster if necessary. Returns whether its failover has begun, with a limit of two in 100 ms. */
+    /**
+     * Adds an asynchronous cluster if necessary. Returns whether its failover has begun, with a limit of two in 100 ms.
+     */
     private boolean beginLossy(String alias, long time) {
         if (m.machine.state().clusters().get(alias).isEmpty()) {
             m.register(alias, "db1:3306");

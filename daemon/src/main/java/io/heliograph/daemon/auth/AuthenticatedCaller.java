@@ -3,8 +3,8 @@ package io.heliograph.daemon.auth;
 import java.util.function.BooleanSupplier;
 
 /**
- * An authenticated caller, and a check whether the credentials are still valid for the same role. Long-running responses
- * repeat the check; it is cheap enough for several calls a second.
+ * An authenticated caller, and a check whether the credentials are still valid for the same role. Long-running
+ * responses repeat the check; it is cheap enough for several calls a second.
  */
 public record AuthenticatedCaller(Caller caller, BooleanSupplier isValid) {
 

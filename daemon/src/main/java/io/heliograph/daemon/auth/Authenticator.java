@@ -154,7 +154,10 @@ public final class Authenticator {
         });
     }
 
-    /** Number of requests since the start whose token, password or certificate was rejected. Requests without any do not count. */
+    /**
+     * Number of requests since the start whose token, password or certificate was rejected. Requests without any do not
+     * count.
+     */
     public long rejectedLogins() {
         return rejectedLogins.sum();
     }
@@ -202,8 +205,8 @@ public final class Authenticator {
     }
 
     /**
-     * Checks one password at a time, so that guessing uses at most one CPU. Concurrent requests with the same header wait for the
-     * first one, and then find its login in the cache.
+     * Checks one password at a time, so that guessing uses at most one CPU. Concurrent requests with the same header
+     * wait for the first one, and then find its login in the cache.
      */
     private Optional<CachedLogin> checkPassword(
             Credentials given, CachedLogin login, Tokens known, String address, String fingerprint)

@@ -46,7 +46,8 @@ public record Tokens(Map<String, Token> tokens, Map<String, Caller> certificates
     }
 
     /**
-     * Checks the clusters that a token is limited to. An admin token cannot be limited: it decides where the nodes log in, and creates tokens.
+     * Checks the clusters that a token is limited to. An admin token cannot be limited: it decides where the nodes log
+     * in, and creates tokens.
      *
      * @throws IllegalArgumentException with a message that continues the name of the option or field
      */

@@ -226,7 +226,10 @@ final class ApplyCommand extends ClientCommand {
                 .forEach(warning -> report.withArrayProperty("warnings").add(warning));
     }
 
-    /** @param stranded the alias by server, for the clusters of the file that failed: one may be this cluster under a new alias */
+    /**
+     * @param stranded the alias by server, for the clusters of the file that failed: one may be this cluster under a
+     *     new alias
+     */
     private void remove(ApiClient api, String alias, Map<String, String> stranded, ObjectNode report) {
         for (String server : ClustersFile.servers(current(alias))) {
             if (stranded.containsKey(server)) {
@@ -249,8 +252,8 @@ final class ApplyCommand extends ClientCommand {
     }
 
     /**
-     * Repeats a request that certainly changed nothing, so that a run outlasts an election. Sends no more requests once the node has been
-     * unavailable for {@code --timeout}, instead of waiting that long for each remaining cluster.
+     * Repeats a request that certainly changed nothing, so that a run outlasts an election. Sends no more requests once
+     * the node has been unavailable for {@code --timeout}, instead of waiting that long for each remaining cluster.
      */
     private JsonNode send(ApiClient api, String method, String path, String body) {
         CliException failure =

@@ -144,7 +144,10 @@ abstract class CliCommand implements Callable<Integer> {
                 .forEach(warning -> console().printNote("warning: " + withOptionNames(warning.asText())));
     }
 
-    /** Replaces each "the field maxDataLoss" in a message of the server with this command's option or parameter for that field. */
+    /**
+     * Replaces each "the field maxDataLoss" in a message of the server with this command's option or parameter for that
+     * field.
+     */
     String withOptionNames(String message) {
         return FIELD.matcher(message).replaceAll(match -> {
             String field = match.group(1);

@@ -90,8 +90,9 @@ final class ClusterAddCommand extends WriteCommand {
     }
 
     /**
-     * Returns the servers of the cluster, once the operator has confirmed them. A server can report any address as its source or
-     * replica, and a login sends the password there, so the operator must allow each address that is neither named nor monitored.
+     * Returns the servers of the cluster, once the operator has confirmed them. A server can report any address as its
+     * source or replica, and a login sends the password there, so the operator must allow each address that is neither
+     * named nor monitored.
      */
     private List<String> discover(List<String> named) {
         JsonNode cluster = api().find(ClusterCommand.path(alias));

@@ -74,7 +74,10 @@ final class ClusterText {
         return lines;
     }
 
-    /** What would happen if the master died now: a heading, then each warning or blocker. Empty if the node has not assessed it. */
+    /**
+     * What would happen if the master died now: a heading, then each warning or blocker. Empty if the node has not
+     * assessed it.
+     */
     static List<String> readiness(JsonNode parent) {
         JsonNode readiness = parent.path("readiness");
         if (!readiness.isObject()) {
@@ -104,7 +107,10 @@ final class ClusterText {
                 .toList();
     }
 
-    /** One line per step of a switchover, failover or rebuild, the earliest first: the time of day in UTC, the type and the text. */
+    /**
+     * One line per step of a switchover, failover or rebuild, the earliest first: the time of day in UTC, the type and
+     * the text.
+     */
     static List<String> timeline(JsonNode operation) {
         return operation
                 .path("timeline")

@@ -30,8 +30,9 @@ import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * Reads and writes the file of {@code heliograph apply}; see {@code docs/how-to/clusters-file.md}. Its keys are the options of {@code
- * cluster configure}. {@link Declaration} judges each value, and this class adds the line to its verdict.
+ * Reads and writes the file of {@code heliograph apply}; see {@code docs/how-to/clusters-file.md}. Its keys are the
+ * options of {@code cluster configure}. {@link Declaration} judges each value, and this class adds the line to its
+ * verdict.
  */
 final class ClustersFile {
 

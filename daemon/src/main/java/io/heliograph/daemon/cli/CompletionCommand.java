@@ -18,8 +18,8 @@ import picocli.CommandLine.Parameters;
 final class CompletionCommand extends CliCommand {
 
     /**
-     * Picocli completes only words that are known beforehand, so this function runs first, and asks the nodes for the aliases. It never passes
-     * them to {@code compgen}, which would execute a command substitution in one.
+     * Picocli completes only words that are known beforehand, so this function runs first, and asks the nodes for the
+     * aliases. It never passes them to {@code compgen}, which would execute a command substitution in one.
      */
     private static final String ALIASES =
             """

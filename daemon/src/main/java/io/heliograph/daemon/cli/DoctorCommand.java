@@ -171,7 +171,10 @@ final class DoctorCommand extends ClientCommand {
         return report(requestDeclared(only, master), named);
     }
 
-    /** The declarations of the file's MySQL and MariaDB clusters that match ALIAS and have the named server; at least one. */
+    /**
+     * The declarations of the file's MySQL and MariaDB clusters that match ALIAS and have the named server; at least
+     * one.
+     */
     private Map<String, ObjectNode> select(ClustersFile declared, @Nullable String named) {
         Map<String, ObjectNode> clusters = new LinkedHashMap<>(declared.clusters);
         clusters.entrySet()

@@ -13,8 +13,8 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * Renders {@code --help}: commands and the command's own options first, then its examples, then the options that all commands share.
- * The examples are the {@code footer} of the command, which the manual pages also show.
+ * Renders {@code --help}: commands and the command's own options first, then its examples, then the options that all
+ * commands share. The examples are the {@code footer} of the command, which the manual pages also show.
  */
 final class HelpPage {
 

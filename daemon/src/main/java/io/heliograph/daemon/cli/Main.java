@@ -252,7 +252,10 @@ public final class Main extends ClientCommand {
                 .map(similar -> "unknown command '" + word + "'; did you mean '" + similar + "'?");
     }
 
-    /** Finds {@code cluster list} for {@code cluster lsit} and for {@code list}, and {@code failover} for {@code cluster failover}. */
+    /**
+     * Finds {@code cluster list} for {@code cluster lsit} and for {@code list}, and {@code failover} for
+     * {@code cluster failover}.
+     */
     private static Optional<String> similarCommand(CommandSpec command, String word) {
         boolean isRoot = command.parent() == null;
         if (!isRoot && command.subcommands().isEmpty()) {

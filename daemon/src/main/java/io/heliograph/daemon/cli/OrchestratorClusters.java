@@ -21,8 +21,9 @@ import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
 /**
- * Converts the clusters of a running orchestrator to a {@link ClustersFile}, with the fields of {@code ClusterInfo} and {@code Instance} in
- * orchestrator's package {@code inst}. Automatic failover stays off, because two tools must never fail over the same cluster.
+ * Converts the clusters of a running orchestrator to a {@link ClustersFile}, with the fields of {@code ClusterInfo} and
+ * {@code Instance} in orchestrator's package {@code inst}. Automatic failover stays off, because two tools must never
+ * fail over the same cluster.
  */
 final class OrchestratorClusters {
 
@@ -48,7 +49,10 @@ final class OrchestratorClusters {
     private final List<Pattern> neverPromoted;
     private final List<String> notes = new ArrayList<>();
 
-    /** @param configuration content of {@code orchestrator.conf.json}, for the failover settings that the API does not show */
+    /**
+     * @param configuration content of {@code orchestrator.conf.json}, for the failover settings that the API does not
+     *     show
+     */
     OrchestratorClusters(ApiClient api, String configuration) {
         this.api = api;
         try {

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The commands of orchestrator-client that concern masters and leadership, {@code -c COMMAND}, with the same output.
- * Reads use {@code /api}. Writes use {@code /v1}, because orchestrator's state-changing GETs are disabled by default, and their responses are
- * converted to those of {@code /api}. Only {@code -c api} sends every path as a GET.
+ * Reads use {@code /api}. Writes use {@code /v1}, because orchestrator's state-changing GETs are disabled by default,
+ * and their responses are converted to those of {@code /api}. Only {@code -c api} sends every path as a GET.
  */
 record OrchestratorCommands(Main options) {
 

@@ -32,7 +32,10 @@ final class RebuildCommand extends ClientCommand {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
-    /** How long the command waits for a node that has a quorum, unless {@code --timeout} is given. Outlasts the restart of a node. */
+    /**
+     * How long the command waits for a node that has a quorum, unless {@code --timeout} is given. Outlasts the restart
+     * of a node.
+     */
     private static final Duration CONTACT_TIMEOUT = Duration.ofMinutes(2);
 
     @Parameters(index = "0", paramLabel = "ALIAS", description = ALIAS)
@@ -103,7 +106,10 @@ final class RebuildCommand extends ClientCommand {
         return print(response, "rebuild of " + server + " completed");
     }
 
-    /** Shows the result of a dry run, and pins its donor, method and errant transactions, so that only what is confirmed can begin. */
+    /**
+     * Shows the result of a dry run, and pins its donor, method and errant transactions, so that only what is confirmed
+     * can begin.
+     */
     private void confirm() {
         if (!console().environment().isInteractive() || isJson()) {
             throw CliException.usage(
@@ -161,7 +167,10 @@ final class RebuildCommand extends ClientCommand {
         printWarnings(plan);
     }
 
-    /** Reports the rebuild until it has ended, and returns its last state. Changes to another node if one fails, or loses its quorum. */
+    /**
+     * Reports the rebuild until it has ended, and returns its last state. Changes to another node if one fails, or
+     * loses its quorum.
+     */
     private JsonNode follow(JsonNode begun) throws InterruptedException {
         JsonNode rebuild = begun;
         ApiClient api = api();

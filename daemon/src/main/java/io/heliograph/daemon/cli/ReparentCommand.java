@@ -213,7 +213,10 @@ abstract class ReparentCommand extends ClientCommand {
             return super.call();
         }
 
-        /** Shows the result of a dry run, and pins its candidate and its data loss, so that only what is confirmed can happen. */
+        /**
+         * Shows the result of a dry run, and pins its candidate and its data loss, so that only what is confirmed can
+         * happen.
+         */
         private void confirm() {
             if (!console().environment().isInteractive() || isJson()) {
                 throw CliException.usage(

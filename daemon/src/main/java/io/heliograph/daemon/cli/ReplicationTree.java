@@ -24,7 +24,9 @@ final class ReplicationTree {
         this.servers = topology.path("servers").valueStream().toList();
     }
 
-    /** The master's tree comes first. A server whose source is unknown, such as a dead one, begins a tree of its own. */
+    /**
+     * The master's tree comes first. A server whose source is unknown, such as a dead one, begins a tree of its own.
+     */
     Table table() {
         boolean isPostgres = topology.at("/monitoring/kind").asText().equals("postgresql");
         Table table = new Table(

@@ -16,11 +16,12 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Builds the output of {@code doctor --sql} and {@code --cnf} for one server. The operator passes it to root, but the facts come from a
- * node, which is trusted less. So every line is a template of this class, and every value is either the operator's or has passed
- * {@link #checked}. No message of the node is printed, not even as a comment.
+ * Builds the output of {@code doctor --sql} and {@code --cnf} for one server. The operator passes it to root, but the
+ * facts come from a node, which is trusted less. So every line is a template of this class, and every value is either
+ * the operator's or has passed {@link #checked}. No message of the node is printed, not even as a comment.
  *
- * <p>The SQL can be run more than once. Only the statements for accounts are written to the binary log, and they fail on a replica.
+ * <p>The SQL can be run more than once. Only the statements for accounts are written to the binary log, and they fail
+ * on a replica.
  */
 final class SetupScript {
 
@@ -30,8 +31,9 @@ final class SetupScript {
     private static final String SINGLE_HOST = "[A-Za-z0-9.:-]+";
 
     /**
-     * The users that {@code init} configures, by role. Any other user or role needs the operator's consent: a node could otherwise have the
-     * password of root set to one that it knows, or evade a {@code REQUIRE} clause with a new user.
+     * The users that {@code init} configures, by role. Any other user or role needs the operator's consent: a node
+     * could otherwise have the password of root set to one that it knows, or evade a {@code REQUIRE} clause with a new
+     * user.
      */
     private static final Map<String, String> DEFAULT_USERS =
             Map.of("monitor", "heliograph_monitor", "admin", "heliograph_admin", "replication", "heliograph_repl");
@@ -63,15 +65,19 @@ final class SetupScript {
             "select \\(user, host, repl_slave_priv, insert_priv, update_priv, delete_priv\\) on mysql\\.user");
 
     /**
-     * Ends the script on a replica, where an account would be an errant transaction: {@code sql_mode} rejects the text, and quotes it in
-     * its error. On the master, it turns {@code NO_BACKSLASH_ESCAPES} and {@code ANSI_QUOTES} off, which the string literals rely on.
+     * Ends the script on a replica, where an account would be an errant transaction: {@code sql_mode} rejects the text,
+     * and quotes it in its error. On the master, it turns {@code NO_BACKSLASH_ESCAPES} and {@code ANSI_QUOTES} off,
+     * which the string literals rely on.
      */
     private static final String MASTER_ONLY =
             """
             set session sql_mode = if(concat(@@global.read_only) in ('0', 'OFF') and not exists (select 1 from information_schema.processlist \
             where command = 'Slave_IO' or state = 'Waiting for source to send event'), '', 'run this on the writable master')""";
 
-    /** Ends the script in the same way on a replica, and on a master. On a read-only server, a dump thread can be left over from a test of the login. */
+    /**
+     * Ends the script in the same way on a replica, and on a master. On a read-only server, a dump thread can be left
+     * over from a test of the login.
+     */
     private static final String NEW_SERVER_ONLY =
             """
             set session sql_mode = if(not exists (select 1 from information_schema.processlist \
@@ -80,8 +86,9 @@ final class SetupScript {
             '', 'run this on a server that neither replicates nor has replicas')""";
 
     /**
-     * Reads the {@code REQUIRE} clause of the account itself, or else the strictest of its user; by length, the types sort as none,
-     * {@code ANY}, {@code X509}, {@code SPECIFIED}. The master looks it up, because a node may be unable to, or may lie.
+     * Reads the {@code REQUIRE} clause of the account itself, or else the strictest of its user; by length, the types
+     * sort as none, {@code ANY}, {@code X509}, {@code SPECIFIED}. The master looks it up, because a node may be unable
+     * to, or may lie.
      */
     private static final String FIND_REQUIRE =
             """
@@ -210,7 +217,10 @@ final class SetupScript {
         return sql;
     }
 
-    /** As {@link #statements}, for the checklist's {@code newServer}. Nothing is written to the binary log, so the server stays empty. */
+    /**
+     * As {@link #statements}, for the checklist's {@code newServer}. Nothing is written to the binary log, so the
+     * server stays empty.
+     */
     List<String> statementsForNewServer(UnaryOperator<String> passwords) {
         List<String> sql = new ArrayList<>(List.of("set names utf8mb4", NEW_SERVER_ONLY, "set sql_log_bin = 0"));
         boolean hasSuperReadOnly = needs.path("hasSuperReadOnly").asBoolean();
@@ -248,8 +258,9 @@ final class SetupScript {
     }
 
     /**
-     * Precedes every grant: where the account is missing, a grant would create it without a password on MariaDB, and stop a replica's
-     * applier on MySQL. One statement creates it, so that it never exists without its {@code REQUIRE} clause.
+     * Precedes every grant: where the account is missing, a grant would create it without a password on MariaDB, and
+     * stop a replica's applier on MySQL. One statement creates it, so that it never exists without its {@code REQUIRE}
+     * clause.
      */
     private void addAccount(List<String> sql, Account account, String password) {
         String identified = account + " identified by " + literal(password);
@@ -273,7 +284,10 @@ final class SetupScript {
                 .forEach(each -> sql.add("grant " + each + " to " + account));
     }
 
-    /** {@code INSTALL PLUGIN} has no {@code IF NOT EXISTS}, and is refused under {@code super_read_only}; {@code read_only} stays on. */
+    /**
+     * {@code INSTALL PLUGIN} has no {@code IF NOT EXISTS}, and is refused under {@code super_read_only};
+     * {@code read_only} stays on.
+     */
     private static void addPlugins(List<String> sql, List<String> sides, boolean needsClone) {
         sql.add(SUSPEND_SUPER_READ_ONLY);
         for (String side : sides) {
@@ -297,7 +311,9 @@ final class SetupScript {
         sql.addAll(List.of("prepare install from @install", "execute install"));
     }
 
-    /** Ends the script on any other server, in the way of {@link #MASTER_ONLY}: on the master, it would stop all writes. */
+    /**
+     * Ends the script on any other server, in the way of {@link #MASTER_ONLY}: on the master, it would stop all writes.
+     */
     private static void addReadOnly(List<String> sql, String id) {
         Flavor flavor = Flavor.ofId(id);
         sql.add("set session sql_mode = if(@@global.%s = '%s', '', 'run this on the replica that it was printed for')"

@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Starts a node, and runs commands in a second process, so that Java can save the classes of both in archives (AppCDS). The start script
- * runs this for {@code heliograph warm-up}.
+ * Starts a node, and runs commands in a second process, so that Java can save the classes of both in archives (AppCDS).
+ * The start script runs this for {@code heliograph warm-up}.
  */
 final class WarmUp {
 

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates records from the blocks of a configuration file, whose keys {@link Key} describes. Reports all problems, with file, line and
- * key. Libraries that map YAML to records stop at the first problem or lose its line.
+ * Creates records from the blocks of a configuration file, whose keys {@link Key} describes. Reports all problems, with
+ * file, line and key. Libraries that map YAML to records stop at the first problem or lose its line.
  */
 final class Binder {
 

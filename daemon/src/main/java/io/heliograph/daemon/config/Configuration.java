@@ -30,11 +30,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The configuration of a node: one record for each block of the file. To add a key, add a component with {@link Key}, describe it
- * here, and generate {@code docs/reference/configuration.md} (CONTRIBUTING.md). Checks that need more than one key, or a file, are in
- * {@link ConfigurationLoader}.
+ * The configuration of a node: one record for each block of the file. To add a key, add a component with {@link Key},
+ * describe it here, and generate {@code docs/reference/configuration.md} (CONTRIBUTING.md). Checks that need more than
+ * one key, or a file, are in {@link ConfigurationLoader}.
  *
- * @param group Name of the Raft group, the same on every node. It owns the stores ([ADR 6](../design/adr/0006-what-a-store-keeps-besides-the-keys.md)).
+ * @param group Name of the Raft group, the same on every node. It owns the stores ([ADR
+ *     6](../design/adr/0006-what-a-store-keeps-besides-the-keys.md)).
  * @param stores this node's stores, without the internal one
  */
 public record Configuration(
@@ -83,7 +84,8 @@ public record Configuration(
             @Key(type = Key.NAME) @Nullable String dataCentre) {}
 
     /**
-     * @param listen Address to listen on for other members; can be `0.0.0.0`. Without `raft.tls` it must be a loopback address.
+     * @param listen Address to listen on for other members; can be `0.0.0.0`. Without `raft.tls` it must be a loopback
+     *     address.
      * @param electionTimeout A follower starts an election after one to two timeouts without a heartbeat.
      * @param members initial members of the group by node id, including this one
      * @param tls `none` disables TLS. If unset, `raft.listen` must be a loopback address.
@@ -105,21 +107,23 @@ public record Configuration(
     public record Member(@Key(type = Key.ADDRESS) String raft, @Key(type = Key.URL) String http) {}
 
     /**
-     * @param certificate Certificate of this node (PEM). Must name the host of the node's `raft` address ([tls.md](../how-to/tls.md)).
+     * @param certificate Certificate of this node (PEM). Must name the host of the node's `raft` address
+     *     ([tls.md](../how-to/tls.md)).
      * @param key Private key of the certificate (PEM, not encrypted).
      * @param ca CA certificates (PEM) for the certificates of the other nodes ([tls.md](../how-to/tls.md)).
      */
     record RaftTls(@Key Path certificate, @Key Path key, @Key Path ca) {}
 
     /**
-     * @param listen Address of the API, the web page, health checks and metrics. Without `http.auth` it must be a loopback address.
+     * @param listen Address of the API, the web page, health checks and metrics. Without `http.auth` it must be a
+     *     loopback address.
      * @param requestTimeout How long a write may wait for a quorum.
      * @param auth `none` disables authentication. If unset, `http.listen` must be a loopback address.
      * @param tls certificates; null without TLS
-     * @param stateChangingGets Whether the orchestrator-compatible API accepts GET requests that change state. orchestrator's
-     *     clients need it; `heliograph -c` needs it only for `api`.
-     * @param hosts Additional host names of this node, such as that of a proxy. Without authentication, requests with another `Host`
-     *     are rejected.
+     * @param stateChangingGets Whether the orchestrator-compatible API accepts GET requests that change state.
+     *     orchestrator's clients need it; `heliograph -c` needs it only for `api`.
+     * @param hosts Additional host names of this node, such as that of a proxy. Without authentication, requests with
+     *     another `Host` are rejected.
      */
     public record Http(
             @Key(type = Key.ADDRESS) String listen,
@@ -135,28 +139,31 @@ public record Configuration(
     }
 
     /**
-     * @param tokensFile Tokens and certificates of callers ([access.md](../how-to/access.md)). Changes apply within a second.
+     * @param tokensFile Tokens and certificates of callers ([access.md](../how-to/access.md)). Changes apply within a
+     *     second.
      */
     public record Auth(@Key Path tokensFile) {}
 
     /**
      * @param certificate Certificate of the HTTP server (PEM). A renewed one is loaded within two seconds.
      * @param key Private key of the certificate (PEM, not encrypted).
-     * @param clientCa CA certificates that verify clients, which can then authenticate by certificate. If unset, none is requested.
+     * @param clientCa CA certificates that verify clients, which can then authenticate by certificate. If unset, none
+     *     is requested.
      */
     public record HttpTls(@Key Path certificate, @Key Path key, @Key @Nullable Path clientCa) {}
 
     /**
      * @param masterPrefix Key prefix of masters, the same on every node.
-     * @param entryPrefixes `heliograph kv put` can set keys below these prefixes only. `/` allows every key. Without any, only
-     *     masters are written.
+     * @param entryPrefixes `heliograph kv put` can set keys below these prefixes only. `/` allows every key. Without
+     *     any, only masters are written.
      */
     public record Kv(
             @Key(type = "key, 1 to 100 bytes", fallback = "mysql/master") String masterPrefix,
             @Key(type = "key prefixes, separated by commas") List<String> entryPrefixes) {}
 
     /**
-     * @param afterFailover Delay between a change of a master or of a cluster's configuration and the snapshot that every node then takes.
+     * @param afterFailover Delay between a change of a master or of a cluster's configuration and the snapshot that
+     *     every node then takes.
      */
     public record Snapshot(@Key(fallback = "10s", range = "100ms to 3600s") Duration afterFailover) {}
 
@@ -193,16 +200,19 @@ public record Configuration(
     }
 
     /**
-     * Receivers of master changes and conditions ([notifications.md](../how-to/notifications.md)). The leader sends them, so set the
-     * same on every node.
+     * Receivers of master changes and conditions ([notifications.md](../how-to/notifications.md)). The leader sends
+     * them, so set the same on every node.
      *
-     * @param command Program that receives each event as JSON on standard input, and its fields as environment variables.
+     * @param command Program that receives each event as JSON on standard input, and its fields as environment
+     *     variables.
      * @param url Webhook that receives each event as JSON by `POST`.
      * @param form Payload format of the webhook.
-     * @param secretFile File with the routing key of PagerDuty; for others, with a token for the header `Authorization: Bearer`.
-     * @param proxy HTTP proxy for the webhook, as `http://[USER:PASSWORD@]HOST:PORT`, or `none`. If unset, the variables `https_proxy`,
-     *     `http_proxy` and `no_proxy` apply.
-     * @param timeout A command that runs longer is killed with its children, and a request that takes longer is cancelled. Both are retried.
+     * @param secretFile File with the routing key of PagerDuty; for others, with a token for the header `Authorization:
+     *     Bearer`.
+     * @param proxy HTTP proxy for the webhook, as `http://[USER:PASSWORD@]HOST:PORT`, or `none`. If unset, the
+     *     variables `https_proxy`, `http_proxy` and `no_proxy` apply.
+     * @param timeout A command that runs longer is killed with its children, and a request that takes longer is
+     *     cancelled. Both are retried.
      */
     public record Notifications(
             @Key @Nullable Path command,
@@ -216,14 +226,17 @@ public record Configuration(
     }
 
     /**
-     * Programs that the leader runs in a switchover, failover or rebuild ([hooks.md](../how-to/hooks.md)). Set the same on every node.
+     * Programs that the leader runs in a switchover, failover or rebuild ([hooks.md](../how-to/hooks.md)). Set the same
+     * on every node.
      *
-     * @param preFailover Runs before any demotion, also in a switchover. A failure vetoes, unless the operation is forced.
-     * @param fence Runs in a failover. Exit code 0 means that the old master is stopped or isolated. A failure blocks a failover that may lose
-     *     data.
+     * @param preFailover Runs before any demotion, also in a switchover. A failure vetoes, unless the operation is
+     *     forced.
+     * @param fence Runs in a failover. Exit code 0 means that the old master is stopped or isolated. A failure blocks a
+     *     failover that may lose data.
      * @param prePromote Runs after the old master is fenced. A failure rolls a switchover back, and blocks a failover.
      * @param postPromote Runs after a master has become writable, also after a rollback. A failure is only recorded.
-     * @param preRebuild Saves the errant transactions of a server before a rebuild erases it. A failure ends the rebuild.
+     * @param preRebuild Saves the errant transactions of a server before a rebuild erases it. A failure ends the
+     *     rebuild.
      * @param rebuild Replaces the data of a server that does not have MySQL's clone plugin.
      * @param timeout A hook that runs longer is killed, and has failed. `pre-rebuild` and `rebuild` have no timeout.
      */
@@ -254,12 +267,12 @@ public record Configuration(
     /**
      * How this node monitors database servers. A kind of database without a login is not monitored.
      *
-     * @param interval Interval between probes of a replica, capped at `8s`. Masters are probed every second, or every three seconds
-     *     if there are hundreds.
-     * @param blankAfter When the master has been dead for this long, its keys are emptied, so that proxies stop routing to it
-     *     ([topology.md](topology.md#a-dead-master)). Never if unset.
-     * @param failoverLimit At most this many automatic failovers that may lose data start in the group in any `failover-limit-period`
-     *     ([failover-limit.md](../runbooks/failover-limit.md)). The leader's value applies.
+     * @param interval Interval between probes of a replica, capped at `8s`. Masters are probed every second, or every
+     *     three seconds if there are hundreds.
+     * @param blankAfter When the master has been dead for this long, its keys are emptied, so that proxies stop routing
+     *     to it ([topology.md](topology.md#a-dead-master)). Never if unset.
+     * @param failoverLimit At most this many automatic failovers that may lose data start in the group in any
+     *     `failover-limit-period` ([failover-limit.md](../runbooks/failover-limit.md)). The leader's value applies.
      * @param failoverLimitPeriod The period of `failover-limit`.
      */
     public record Topology(
@@ -315,11 +328,11 @@ public record Configuration(
      * @param user Database user for probes. Without this block, the node does not monitor this kind of database.
      * @param passwordFile File with the password of the user.
      * @param ca CA certificates of the servers (PEM). Without them, connections have no TLS.
-     * @param certificate Certificate of this node (PEM), which the servers can require ([database-logins.md](../how-to/database-logins.md)). Needs `ca` and
-     *     `key`.
+     * @param certificate Certificate of this node (PEM), which the servers can require
+     *     ([database-logins.md](../how-to/database-logins.md)). Needs `ca` and `key`.
      * @param key Private key of the certificate (PEM, not encrypted).
-     * @param trustServerKeys Whether to send the password without TLS, encrypted with the RSA public key that the MySQL server
-     *     presents. An attacker who takes over the server's address can then read the password.
+     * @param trustServerKeys Whether to send the password without TLS, encrypted with the RSA public key that the MySQL
+     *     server presents. An attacker who takes over the server's address can then read the password.
      */
     public record DatabaseLoginFiles(
             @Key String user,
@@ -342,8 +355,8 @@ public record Configuration(
     public record UserLogin(@Key String user, @Key Path passwordFile) {}
 
     /**
-     * @param user Privileged database user for [switchover](../how-to/switchover.md#prerequisites) and failover. If unset, the user
-     *     of `topology.mysql` needs those privileges.
+     * @param user Privileged database user for [switchover](../how-to/switchover.md#prerequisites) and failover. If
+     *     unset, the user of `topology.mysql` needs those privileges.
      * @param passwordFile File with the password of the user.
      */
     record AdminLogin(@Key String user, @Key Path passwordFile) {}
@@ -390,10 +403,10 @@ public record Configuration(
      * @param timeout Timeout of a request to the store.
      * @param verifyInterval Time between two drift checks.
      * @param drift Action on drift: `repair` rewrites the keys, `alert` only reports them.
-     * @param blankWithoutQuorum After this time without a quorum, the node empties the keys of all masters in this store
-     *     ([stores.md](../how-to/stores.md#an-isolated-data-centre)). Never if unset.
-     * @param standbyFor Name of the same store on its own node, such as `dc3/consul`. This node then keeps it current, too
-     *     ([standby-writer.md](../how-to/standby-writer.md)).
+     * @param blankWithoutQuorum After this time without a quorum, the node empties the keys of all masters in this
+     *     store ([stores.md](../how-to/stores.md#an-isolated-data-centre)). Never if unset.
+     * @param standbyFor Name of the same store on its own node, such as `dc3/consul`. This node then keeps it current,
+     *     too ([standby-writer.md](../how-to/standby-writer.md)).
      * @param layout keys and values of a master
      */
     public record StoreOptions(
@@ -443,12 +456,12 @@ public record Configuration(
     }
 
     /**
-     * @param ca CA certificates that verify the agent (PEM), or a directory of them. Default: `CONSUL_CACERT`, `CONSUL_CAPATH`, or those
-     *     of the JVM. Changed files are loaded at the next reload.
+     * @param ca CA certificates that verify the agent (PEM), or a directory of them. Default: `CONSUL_CACERT`,
+     *     `CONSUL_CAPATH`, or those of the JVM. Changed files are loaded at the next reload.
      * @param certificate Client certificate (PEM); needs `key`. Default: `CONSUL_CLIENT_CERT`.
      * @param key Private key of the client certificate (PEM, not encrypted). Default: `CONSUL_CLIENT_KEY`.
-     * @param serverName Name in the agent's certificate, such as `server.dc1.consul`. Default: `CONSUL_TLS_SERVER_NAME`, or the host of
-     *     `url`.
+     * @param serverName Name in the agent's certificate, such as `server.dc1.consul`. Default:
+     *     `CONSUL_TLS_SERVER_NAME`, or the host of `url`.
      */
     public record ConsulTls(
             @Key @Nullable Path ca,
@@ -481,12 +494,14 @@ public record Configuration(
     }
 
     /**
-     * @param url URL of the local Consul agent. `CONSUL_HTTP_ADDR` can replace it ([consul.md](../how-to/stores/consul.md#consuls-environment-variables)).
-     * @param tokenFile File of the ACL token. Changes apply within a second. Default: `CONSUL_HTTP_TOKEN_FILE`, or the token in
-     *     `CONSUL_HTTP_TOKEN`.
+     * @param url URL of the local Consul agent. `CONSUL_HTTP_ADDR` can replace it
+     *     ([consul.md](../how-to/stores/consul.md#consuls-environment-variables)).
+     * @param tokenFile File of the ACL token. Changes apply within a second. Default: `CONSUL_HTTP_TOKEN_FILE`, or the
+     *     token in `CONSUL_HTTP_TOKEN`.
      * @param tls certificates for an {@code https} URL; null for Java's default truststore
      * @param datacenters Consul datacenters to write to through this agent. A variable can only set `local` or `all`.
-     * @param services Whether to publish each master as a Consul service, too ([consul.md](../how-to/stores/consul.md)).
+     * @param services Whether to publish each master as a Consul service, too
+     *     ([consul.md](../how-to/stores/consul.md)).
      * @param serviceName Name of a master's service. After a change, the services are renamed.
      * @param serviceTags Tags of a master's service; they can contain `{alias}`.
      * @param environment settings that only Consul's environment variables can give
@@ -550,8 +565,8 @@ public record Configuration(
     /**
      * @param login File with the login, one line `user:password`.
      * @param authScheme How the login is sent: with ZooKeeper's `digest` scheme, or with `sasl` (DIGEST-MD5).
-     * @param acl Access of other clients to the znodes that this node creates: `open` allows everything, `creator` only reads. Default: `creator` with an
-     *     `auth-file`, otherwise `open`.
+     * @param acl Access of other clients to the znodes that this node creates: `open` allows everything, `creator` only
+     *     reads. Default: `creator` with an `auth-file`, otherwise `open`.
      */
     record ZooKeeperAccess(
             @Key(value = "auth-file", type = Key.FILE) @Nullable String login,
@@ -611,10 +626,13 @@ public record Configuration(
 
     /**
      * @param namespace Namespace of the Services and EndpointSlices.
-     * @param kubeconfig File with the address of the API server and a login. Without it, the node uses the service account of its pod.
+     * @param kubeconfig File with the address of the API server and a login. Without it, the node uses the service
+     *     account of its pod.
      * @param context Context in the kubeconfig. Default: its current one.
-     * @param serviceAccount Directory with the files `token` and `ca.crt`, if there is no `kubeconfig`. Default: that of the pod.
-     * @param url URL of the API server, if there is no `kubeconfig`. Default: from `KUBERNETES_SERVICE_HOST` and `KUBERNETES_SERVICE_PORT`.
+     * @param serviceAccount Directory with the files `token` and `ca.crt`, if there is no `kubeconfig`. Default: that
+     *     of the pod.
+     * @param url URL of the API server, if there is no `kubeconfig`. Default: from `KUBERNETES_SERVICE_HOST` and
+     *     `KUBERNETES_SERVICE_PORT`.
      * @param port Port of every Service, whatever the port of its master.
      * @param ipFamily Which address of each master is published.
      */

@@ -70,8 +70,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the configuration file, in YAML or JSON. {@link Binder} reads the keys; this class has the checks that need more than one
- * key, or a file. Reports all problems at once. File names are relative to the directory of the configuration file.
+ * Reads the configuration file, in YAML or JSON. {@link Binder} reads the keys; this class has the checks that need
+ * more than one key, or a file. Reports all problems at once. File names are relative to the directory of the
+ * configuration file.
  */
 public final class ConfigurationLoader {
 

@@ -173,7 +173,8 @@ public final class ConfigurationSource {
     }
 
     /**
-     * @throws ConfigurationException when there are problems; in the order of their lines, and then those without a line
+     * @throws ConfigurationException when there are problems; in the order of their lines, and then those without a
+     *     line
      */
     public void throwProblems() throws ConfigurationException {
         if (!problems.isEmpty()) {

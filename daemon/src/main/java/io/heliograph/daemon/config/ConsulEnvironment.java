@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What a store takes from the environment variables of Consul's own command line
- * (https://developer.hashicorp.com/consul/commands#environment-variables). Most are defaults of its keys; this record has the others.
- * The variables describe one agent: a store with another URL gets none of them, so that the token does not reach another Consul.
+ * (https://developer.hashicorp.com/consul/commands#environment-variables). Most are defaults of its keys; this record
+ * has the others. The variables describe one agent: a store with another URL gets none of them, so that the token does
+ * not reach another Consul.
  *
  * @param token the ACL token; null for none
  * @param basicAuth {@code user:password}; null for none

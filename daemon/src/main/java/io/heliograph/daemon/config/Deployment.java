@@ -29,7 +29,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files of a secure group: a CA, tokens, database passwords, and for each node a certificate and a complete configuration.
+ * The files of a secure group: a CA, tokens, database passwords, and for each node a certificate and a complete
+ * configuration.
  *
  * @param group name of the group
  * @param nodes all nodes of the group
@@ -51,7 +52,8 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
             Pattern.compile("([A-Za-z0-9_-]{1,59})=([^:,\\[\\]]+|\\[[0-9A-Fa-f:.]+])(?::([0-9]{1,5}),([0-9]{1,5}))?");
 
     /**
-     * @param ca a PEM file with the CA of the servers' certificates; null for the group's last one, or no TLS if it has none
+     * @param ca a PEM file with the CA of the servers' certificates; null for the group's last one, or no TLS if it has
+     *     none
      * @param trustsServerKeys {@code topology.mysql.trust-server-keys}
      */
     public record DatabaseTrust(@Nullable Path ca, boolean trustsServerKeys) {}
@@ -210,15 +212,16 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
     }
 
     /**
-     * 144 random bits. MySQL limits a replication password to 32 characters (manual, "CHANGE REPLICATION SOURCE TO"). The suffix has one
-     * character of each class that the password validation plugins require.
+     * 144 random bits. MySQL limits a replication password to 32 characters (manual, "CHANGE REPLICATION SOURCE TO").
+     * The suffix has one character of each class that the password validation plugins require.
      */
     private static String generatePassword() {
         return SecretHash.generate().substring(0, 24) + "Aa1_";
     }
 
     /**
-     * Copies the files in {@link #CLI} of a group's directory to the user's settings directory, which is created if necessary.
+     * Copies the files in {@link #CLI} of a group's directory to the user's settings directory, which is created if
+     * necessary.
      *
      * @throws IOException if a file cannot be read or written; the call can be repeated
      */

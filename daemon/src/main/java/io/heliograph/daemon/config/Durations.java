@@ -27,7 +27,10 @@ public final class Durations {
         return duration.toMillis() % 1000 == 0 ? duration.toSeconds() + "s" : duration.toMillis() + "ms";
     }
 
-    /** Formats milliseconds in the largest unit that divides them, as an operator would type them: {@code 90s}, {@code 1h}. */
+    /**
+     * Formats milliseconds in the largest unit that divides them, as an operator would type them: {@code 90s},
+     * {@code 1h}.
+     */
     public static String shortText(long millis) {
         Duration time = Duration.ofMillis(millis);
         if (millis == 0 || millis % 60_000 != 0) {

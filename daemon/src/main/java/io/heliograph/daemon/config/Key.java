@@ -6,10 +6,12 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * A key of the configuration file, on the record component that holds its value. Its name is that of the component, with hyphens.
- * The component's Javadoc describes it in {@code docs/reference/configuration.md}. Components without this annotation are not in the file.
+ * A key of the configuration file, on the record component that holds its value. Its name is that of the component,
+ * with hyphens. The component's Javadoc describes it in {@code docs/reference/configuration.md}. Components without
+ * this annotation are not in the file.
  *
- * <p>A key is required unless it has a default, or its component is {@code @Nullable}, a duration, a map, or a list that is not {@link #required}.
+ * <p>A key is required unless it has a default, or its component is {@code @Nullable}, a duration, a map, or a list
+ * that is not {@link #required}.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)

@@ -3,10 +3,11 @@ package io.heliograph.daemon.config;
 import java.util.Locale;
 
 /**
- * A problem that a node finds in its own files, stores or name resolution, or with its notifications or probes. The node works, but its next start, the next failover or the
- * next alert can fail.
+ * A problem that a node finds in its own files, stores or name resolution, or with its notifications or probes. The
+ * node works, but its next start, the next failover or the next alert can fail.
  *
- * @param reason the cause and the next step; must not contain secrets, because the role {@code read} and notifications show it
+ * @param reason the cause and the next step; must not contain secrets, because the role {@code read} and notifications
+ *     show it
  * @param command a complete command for the node's machine; empty if there is none
  */
 public record NodeWarning(Kind kind, String reason, String command) {

@@ -60,7 +60,10 @@ public final class OrchestratorImport {
     private static final String ALWAYS_ON = "always on";
 
     private static final Pattern SETTING = Pattern.compile("`([A-Z][A-Za-z]+)`");
-    /** Heliograph's counterparts of orchestrator's other settings. {@code docs/how-to/migrate-from-orchestrator.md} has the same table. */
+    /**
+     * Heliograph's counterparts of orchestrator's other settings. {@code docs/how-to/migrate-from-orchestrator.md} has
+     * the same table.
+     */
     private static final Map<String, String> COUNTERPARTS = counterparts();
 
     /**
@@ -442,7 +445,10 @@ public final class OrchestratorImport {
         stores.add(map("name", "zookeeper", "type", "zookeeper", "connect", servers, "drift", "alert"));
     }
 
-    /** Adds the note for setups in which orchestrator still performs failovers, and publishes the new master through a hook. */
+    /**
+     * Adds the note for setups in which orchestrator still performs failovers, and publishes the new master through a
+     * hook.
+     */
     private void noteHook() {
         String key = "PostMasterFailoverProcesses";
         ArrayNode processes = old.arrayNode();

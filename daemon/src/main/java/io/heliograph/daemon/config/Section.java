@@ -25,8 +25,8 @@ import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
 
 /**
- * One YAML mapping of a configuration file. Environment variables override its values. {@link #done} reports the keys that
- * were never read.
+ * One YAML mapping of a configuration file. Environment variables override its values. {@link #done} reports the keys
+ * that were never read.
  */
 public final class Section {
 
@@ -125,7 +125,9 @@ public final class Section {
         source.add(new Problem(where(key), at(key), message));
     }
 
-    /** As {@link #problem(String, String)}, at the line of the last item with this text in the list under {@code key}. */
+    /**
+     * As {@link #problem(String, String)}, at the line of the last item with this text in the list under {@code key}.
+     */
     public void problem(String key, String item, String message) {
         List<Node> items = node(key) instanceof SequenceNode sequence ? sequence.getValue() : List.of();
         items.stream()
@@ -320,7 +322,9 @@ public final class Section {
         return Integer.toString(position);
     }
 
-    /** Call after reading all keys: records a problem for every key that was not requested, and suggests a similar one. */
+    /**
+     * Call after reading all keys: records a problem for every key that was not requested, and suggests a similar one.
+     */
     public void done() {
         for (Map.Entry<String, NodeTuple> entry : values.entrySet()) {
             if (!known.contains(entry.getKey()) && source.acceptsProblems()) {

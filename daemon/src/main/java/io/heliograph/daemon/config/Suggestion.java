@@ -32,7 +32,9 @@ public final class Suggestion {
                 .orElse(candidates.isEmpty() ? "" : "; known here: " + String.join(", ", candidates));
     }
 
-    /** The candidate with the smallest edit distance; empty if none is similar. Two swapped letters count as two edits. */
+    /**
+     * The candidate with the smallest edit distance; empty if none is similar. Two swapped letters count as two edits.
+     */
     public static Optional<String> nearest(Collection<String> candidates, String typed) {
         int maxDistance = typed.length() < 4 ? 1 : Math.max(2, typed.length() / 3);
         return candidates.stream()

@@ -47,7 +47,10 @@ public final class Filters {
 
     private Filters() {}
 
-    /** As {@link #settings}, for the rows of {@link Flavor#showBinaryLogStatus}. A server without a binary log has no row. */
+    /**
+     * As {@link #settings}, for the rows of {@link Flavor#showBinaryLogStatus}. A server without a binary log has no
+     * row.
+     */
     public static Map<String, String> binaryLogSettings(List<Map<String, String>> rows) {
         Map<String, String> filters = new HashMap<>(rows.isEmpty() ? Map.of() : settings(rows.get(0)));
         filters.put(BINARY_LOG_KNOWN, "1");

@@ -9,12 +9,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The differences between MariaDB and MySQL, and between their versions: behaviour, names, statements and privileges. Callers ask for one
- * of these, never for the product. It does no I/O, and is in this package because the rules, which must not use {@code db.client}, depend on
- * a server's behaviour.
+ * The differences between MariaDB and MySQL, and between their versions: behaviour, names, statements and privileges.
+ * Callers ask for one of these, never for the product. It does no I/O, and is in this package because the rules, which
+ * must not use {@code db.client}, depend on a server's behaviour.
  *
- * <p>The first query of a probe precedes the knowledge of the flavor, and uses conditional comments instead. The names of the semi-sync
- * variables depend on the loaded plugin: see {@link ServerStatus#semiSyncVariable}.
+ * <p>The first query of a probe precedes the knowledge of the flavor, and uses conditional comments instead. The names
+ * of the semi-sync variables depend on the loaded plugin: see {@link ServerStatus#semiSyncVariable}.
  *
  * <p><b>Threads:</b> immutable.
  */
@@ -33,12 +33,18 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
         this.fullVersion = fullVersion;
     }
 
-    /** @param version as in {@code @@version}, or another text of the server that names its product; anything else counts as MySQL */
+    /**
+     * @param version as in {@code @@version}, or another text of the server that names its product; anything else
+     *     counts as MySQL
+     */
     public static Flavor of(String version) {
         return version.contains("MariaDB") ? new MariaDbFlavor(version) : new MySqlFlavor(version);
     }
 
-    /** The flavor, without a version, of a server that another node has probed: only MySQL's {@link ServerStatus#id} is a UUID. */
+    /**
+     * The flavor, without a version, of a server that another node has probed: only MySQL's {@link ServerStatus#id} is
+     * a UUID.
+     */
     public static Flavor ofId(String id) {
         return id.contains("-") ? new MySqlFlavor("") : new MariaDbFlavor("");
     }
@@ -67,7 +73,9 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
                 : new int[0];
     }
 
-    /** The index after up to nine digits. Not a regular expression, because the rules ask for versions in every round. */
+    /**
+     * The index after up to nine digits. Not a regular expression, because the rules ask for versions in every round.
+     */
     private static int endOfNumber(String text, int start) {
         int end = start;
         while (end < Math.min(text.length(), start + 9) && text.charAt(end) >= '0' && text.charAt(end) <= '9') {
@@ -86,7 +94,8 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
 
     /**
      * Whether crash recovery truncates the binary log of a server that starts with the replica side of semi-sync on.
-     * MDEV-21117 added that to MariaDB 10.6. MDEV-33465 ended it in 10.6.19, 10.11.9, 11.1.6, 11.2.5, 11.4.3 and 11.5.2.
+     * MDEV-21117 added that to MariaDB 10.6. MDEV-33465 ended it in 10.6.19, 10.11.9, 11.1.6, 11.2.5, 11.4.3 and
+     * 11.5.2.
      */
     abstract boolean truncatesIfStartedWithAcks();
 
@@ -102,7 +111,10 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     /** Whether the heartbeat period and the retry interval can be changed while the applier runs. */
     public abstract boolean changesOptionsWhileApplying();
 
-    /** Whether stopping the applier waits a minute for the rest of a partial transaction (MySQL manual, "STOP REPLICA Statement"). */
+    /**
+     * Whether stopping the applier waits a minute for the rest of a partial transaction (MySQL manual, "STOP REPLICA
+     * Statement").
+     */
     public abstract boolean waitsForPartialTransaction();
 
     /** Whether a transaction counts as executed while its commit still waits for a semi-sync ACK. */
@@ -124,15 +136,18 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     /** Whether {@link ServerStatus#id} is unique beyond one replication topology. */
     public abstract boolean hasUniqueId();
 
-    /** Whether a source serves a replica that has transactions of a third server which it lacks. MariaDB responds with error 1236. */
+    /**
+     * Whether a source serves a replica that has transactions of a third server which it lacks. MariaDB responds with
+     * error 1236.
+     */
     public abstract boolean servesDivergedReplicas();
 
     /** Whether semi-sync needs plugins that are not loaded by default. */
     public abstract boolean needsSemiSyncPlugins();
 
     /**
-     * Whether a physical copy of the donor runs on this server: both must be of one release series. Before 8.0.37, a clone even needs the same patch
-     * release (MySQL manual, "Clone Plugin Limitations").
+     * Whether a physical copy of the donor runs on this server: both must be of one release series. Before 8.0.37, a
+     * clone even needs the same patch release (MySQL manual, "Clone Plugin Limitations").
      */
     public boolean acceptsCopyOf(Flavor donor, boolean isClone) {
         boolean needsSamePatch = isClone && version().equals("8.0") && Math.min(patch(), donor.patch()) < 37;
@@ -182,7 +197,10 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     /** Returns one row for each replication channel. */
     public abstract String showReplicaStatus();
 
-    /** The name of a column of {@link #showReplicaStatus}, given as in MySQL: {@code Source_Host}, {@code Replica_IO_Running}. */
+    /**
+     * The name of a column of {@link #showReplicaStatus}, given as in MySQL: {@code Source_Host},
+     * {@code Replica_IO_Running}.
+     */
     public abstract String column(String mySqlName);
 
     /** Parses GTIDs as the server prints them. */
@@ -240,30 +258,45 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     public abstract String probePrivilege();
 
     /**
-     * Selects the {@link ServerStatus#HEARTBEAT_PERIOD} and the {@link ServerStatus#HEARTBEATS} of the default channel, in columns of these names. Empty if
-     * {@link #showReplicaStatus} has them.
+     * Selects the {@link ServerStatus#HEARTBEAT_PERIOD} and the {@link ServerStatus#HEARTBEATS} of the default channel,
+     * in columns of these names. Empty if {@link #showReplicaStatus} has them.
      */
     public abstract Optional<String> heartbeatQuery();
 
     /** What the {@link #heartbeatQuery} needs. */
     public abstract List<String> heartbeatPrivileges();
 
-    /** The statement after which a semi-sync receiver waits less long for a silent source when it is stopped; empty if none helps. */
+    /**
+     * The statement after which a semi-sync receiver waits less long for a silent source when it is stopped; empty if
+     * none helps.
+     */
     public abstract Optional<String> shortenReceiverStop();
 
-    /** The privileges to set {@code max_connections} and {@code init_connect}, and to skip the latter. The admin user needs them anyway. */
+    /**
+     * The privileges to set {@code max_connections} and {@code init_connect}, and to skip the latter. The admin user
+     * needs them anyway.
+     */
     public abstract List<String> connectionLimitPrivileges();
 
     /** The table of the global status variables, which every user may read. */
     public abstract String globalStatusTable();
 
-    /** Queries whose results change when an account is created, dropped or altered, and rarely otherwise. Some need the {@link #accountsPrivileges}. */
+    /**
+     * Queries whose results change when an account is created, dropped or altered, and rarely otherwise. Some need the
+     * {@link #accountsPrivileges}.
+     */
     public abstract List<String> accountsVersionQueries();
 
-    /** Let the admin user see the replication accounts, which users may write, and which clients {@link #canBypassReadOnly}. */
+    /**
+     * Let the admin user see the replication accounts, which users may write, and which clients
+     * {@link #canBypassReadOnly}.
+     */
     public abstract List<String> accountsPrivileges();
 
-    /** Lists which role is granted to which user or role, as the columns {@code role} and {@code grantee}. Needs the {@link #accountsPrivileges}. */
+    /**
+     * Lists which role is granted to which user or role, as the columns {@code role} and {@code grantee}. Needs the
+     * {@link #accountsPrivileges}.
+     */
     public abstract String roleGrantsQuery();
 
     /**

@@ -13,9 +13,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable, thread-safe set of transactions, written like MySQL's {@code gtid_executed}: {@code ORIGIN:1-5:7,ORIGIN:1-9} (MySQL manual,
- * "GTID Format and Storage"). For MariaDB, an origin is {@code DOMAIN-SERVER_ID}. PostgreSQL has one origin, its system identifier, and
- * counts WAL bytes. The text is parsed on first use.
+ * An immutable, thread-safe set of transactions, written like MySQL's {@code gtid_executed}:
+ * {@code ORIGIN:1-5:7,ORIGIN:1-9} (MySQL manual, "GTID Format and Storage"). For MariaDB, an origin is
+ * {@code DOMAIN-SERVER_ID}. PostgreSQL has one origin, its system identifier, and counts WAL bytes. The text is parsed
+ * on first use.
  */
 public final class GtidSet {
 
@@ -44,7 +45,10 @@ public final class GtidSet {
         return text.isEmpty() ? NONE : new GtidSet(text);
     }
 
-    /** Parses MariaDB GTIDs, {@code DOMAIN-SERVER-NUMBER} separated by commas. Each one implies all lower numbers of its origin. */
+    /**
+     * Parses MariaDB GTIDs, {@code DOMAIN-SERVER-NUMBER} separated by commas. Each one implies all lower numbers of its
+     * origin.
+     */
     public static GtidSet ofMariaDb(String gtids) {
         return parse(Arrays.stream(gtids.split(","))
                 .map(String::strip)
@@ -63,8 +67,8 @@ public final class GtidSet {
     }
 
     /**
-     * This set, extended by transactions that count only when it is the container in {@link #contains} or the argument of {@link
-     * #subtract}. MariaDB's position omits earlier masters, although the server has their transactions.
+     * This set, extended by transactions that count only when it is the container in {@link #contains} or the argument
+     * of {@link #subtract}. MariaDB's position omits earlier masters, although the server has their transactions.
      */
     GtidSet having(GtidSet others) {
         return others.isEmpty() ? this : new GtidSet(origins(), union(others));
@@ -131,7 +135,10 @@ public final class GtidSet {
         return new GtidSet(rest, null);
     }
 
-    /** Keeps the MariaDB transactions whose sequence numbers follow the oldest entry that {@code history} has for their domain; all if it has none. */
+    /**
+     * Keeps the MariaDB transactions whose sequence numbers follow the oldest entry that {@code history} has for their
+     * domain; all if it has none.
+     */
     GtidSet afterOldestOf(GtidSet history) {
         Map<String, Long> oldest = new HashMap<>();
         history.origins().forEach((origin, intervals) -> oldest.merge(domainOf(origin), last(intervals), Math::min));
@@ -140,7 +147,10 @@ public final class GtidSet {
         return subtract(upTo(earlier));
     }
 
-    /** MariaDB's origins share the sequence numbers of their domain. Leaves each only those after the preceding origin, and after {@code common}. */
+    /**
+     * MariaDB's origins share the sequence numbers of their domain. Leaves each only those after the preceding origin,
+     * and after {@code common}.
+     */
     GtidSet inSequenceAfter(GtidSet common) {
         Map<String, Long> reached = common.lastByDomain();
         Map<String, List<long[]>> own = new HashMap<>();

@@ -90,7 +90,10 @@ final class MariaDbFlavor extends Flavor {
         return false;
     }
 
-    /** Sequence numbers grow within a domain, and a server that was restored from a backup lists only the last GTID of each. */
+    /**
+     * Sequence numbers grow within a domain, and a server that was restored from a backup lists only the last GTID of
+     * each.
+     */
     @Override
     public boolean canResume(ServerStatus replica, GtidSet purged) {
         return replica.position().hasReached(purged);

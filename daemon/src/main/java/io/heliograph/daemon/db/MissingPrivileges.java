@@ -9,7 +9,8 @@ import java.util.stream.Stream;
 /**
  * The privileges that this node's user lacks on one MySQL or MariaDB server.
  *
- * @param names as {@code show grants} prints them; one that is not global includes its object, as in {@code select on mysql.user}
+ * @param names as {@code show grants} prints them; one that is not global includes its object, as in
+ *     {@code select on mysql.user}
  * @param user the account, as {@code 'name'@'host'}
  * @param isSuperReadOnly whether the server refuses a grant even from an administrator
  */
@@ -29,7 +30,10 @@ public record MissingPrivileges(List<String> names, String user, boolean isSuper
         return names.contains("REPLICATION_SLAVE_ADMIN") || names.contains("REPLICATION SLAVE ADMIN");
     }
 
-    /** Whether the server cannot be made writable. The other privileges serve fencing, scheduled events and preflight checks. */
+    /**
+     * Whether the server cannot be made writable. The other privileges serve fencing, scheduled events and preflight
+     * checks.
+     */
     public boolean preventsPromotion() {
         return preventsStoppingReplication()
                 || Stream.of("RELOAD", "SYSTEM_VARIABLES_ADMIN", "READ_ONLY ADMIN", "REPLICATION MASTER ADMIN")
@@ -45,7 +49,9 @@ public record MissingPrivileges(List<String> names, String user, boolean isSuper
                 .collect(Collectors.joining("; "));
     }
 
-    /** The server has chosen the account's host, so the grant must neither run on another server nor replicate to one. */
+    /**
+     * The server has chosen the account's host, so the grant must neither run on another server nor replicate to one.
+     */
     public String advice() {
         return "on that server only, run: set sql_log_bin = 0; "
                 + (isSuperReadOnly

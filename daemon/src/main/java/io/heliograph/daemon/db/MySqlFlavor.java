@@ -13,7 +13,10 @@ final class MySqlFlavor extends Flavor {
     /** Versions before 8.0.26, which introduced {@code log_replica_updates} and {@code replica_net_timeout}. */
     private static final Pattern TOO_OLD = Pattern.compile("[1-7]\\.|8\\.0\\.(1?\\d|2[0-5])\\b");
 
-    /** The version that introduced {@code SET_ANY_DEFINER}, {@code DISABLE ON REPLICA} and {@code SHOW BINARY LOG STATUS}. */
+    /**
+     * The version that introduced {@code SET_ANY_DEFINER}, {@code DISABLE ON REPLICA} and
+     * {@code SHOW BINARY LOG STATUS}.
+     */
     private static final String NEW_SYNTAX = "8.2";
 
     /** At one attempt a second, a month. MySQL 8.4 makes only ten attempts by default. */
@@ -42,7 +45,9 @@ final class MySqlFlavor extends Flavor {
                 .filter(unused -> TOO_OLD.matcher(fullVersion).lookingAt());
     }
 
-    /** {@code Retrieved_Gtid_Set} is cleared only with the relay log (MySQL manual, "SHOW REPLICA STATUS Statement"). */
+    /**
+     * {@code Retrieved_Gtid_Set} is cleared only with the relay log (MySQL manual, "SHOW REPLICA STATUS Statement").
+     */
     @Override
     RelayLog relayLog(ServerStatus replica) {
         ServerStatus.Source source = replica.sources().get(0);

@@ -5,26 +5,31 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One idempotent action on a MySQL or MariaDB server. It can consist of several statements, and can be interrupted between any two.
+ * One idempotent action on a MySQL or MariaDB server. It can consist of several statements, and can be interrupted
+ * between any two.
  *
  * @param <T> its result; {@code true} for those that have none
  */
 public sealed interface Operation<T> {
 
     /**
-     * Disables scheduled events and makes the master read-only. Fails, naming the culprit, if a statement delays that for a second. Includes
-     * the first {@link FindCommittingClient}.
+     * Disables scheduled events and makes the master read-only. Fails, naming the culprit, if a statement delays that
+     * for a second. Includes the first {@link FindCommittingClient}.
      */
     record Demote() implements Operation<Boolean> {}
 
-    /** Makes a former master read-only, and kills its clients, without acknowledging the commits that wait for a semi-sync ACK. Fails if it still commits. */
+    /**
+     * Makes a former master read-only, and kills its clients, without acknowledging the commits that wait for a
+     * semi-sync ACK. Fails if it still commits.
+     */
     record Fence() implements Operation<Boolean> {}
 
     /** Kills the clients of a read-only server, again and again for up to a second, while its GTID position moves. */
     record DisconnectClients() implements Operation<Boolean> {}
 
     /**
-     * Stops the receiver thread and disables semi-sync ACKs. The applier keeps running: MariaDB discards its relay log otherwise.
+     * Stops the receiver thread and disables semi-sync ACKs. The applier keeps running: MariaDB discards its relay log
+     * otherwise.
      *
      * @param keepsAcks whether to leave the replica side of semi-sync as it is, because nothing relies on it
      */
@@ -34,14 +39,17 @@ public sealed interface Operation<T> {
     record StartReceiver() implements Operation<Boolean> {}
 
     /**
-     * Makes room on a full source for the receiver's next attempt to connect. Fails unless that succeeds within 1.5 seconds. Changes nothing
-     * on the replica.
+     * Makes room on a full source for the receiver's next attempt to connect. Fails unless that succeeds within 1.5
+     * seconds. Changes nothing on the replica.
      */
     record AdmitReceiver(HostPort source) implements Operation<Boolean> {}
 
     record StartApplier() implements Operation<Boolean> {}
 
-    /** Kills the connection that any leader has opened for a clone into this server, and succeeds once that connection has ended. */
+    /**
+     * Kills the connection that any leader has opened for a clone into this server, and succeeds once that connection
+     * has ended.
+     */
     record StopClone() implements Operation<Boolean> {}
 
     /**
@@ -68,21 +76,27 @@ public sealed interface Operation<T> {
             implements Operation<Boolean> {}
 
     /**
-     * Changes the settings of a replica. If its receiver runs, restarts it, so that they take effect, and starts it again even if a
-     * statement fails. Starts no thread that was stopped before.
+     * Changes the settings of a replica. If its receiver runs, restarts it, so that they take effect, and starts it
+     * again even if a statement fails. Starts no thread that was stopped before.
      *
-     * @param setsTimeouts whether to shorten a long net timeout, and to set the heartbeat period and the retry interval and count; also the
-     *     password, if the replication user is denied. MariaDB discards its relay log for that, so the operation fails unless the applier drains it within three seconds
+     * @param setsTimeouts whether to shorten a long net timeout, and to set the heartbeat period and the retry interval
+     *     and count; also the password, if the replication user is denied. MariaDB discards its relay log for that, so
+     *     the operation fails unless the applier drains it within three seconds
      */
     record ConfigureReplica(Acks acks, boolean setsTimeouts) implements Operation<Boolean> {}
 
     /** Makes a replica read-only; on MySQL, also for privileged users. Kills no client. */
     record SetReadOnly() implements Operation<Boolean> {}
 
-    /** Disables the enabled scheduled events of a replica, without writing to its binary log. A promotion enables them again. */
+    /**
+     * Disables the enabled scheduled events of a replica, without writing to its binary log. A promotion enables them
+     * again.
+     */
     record DisableEvents() implements Operation<Boolean> {}
 
-    /** Makes the commits of a master wait for semi-sync ACKs, with the settings of {@link Promote}, in one statement. */
+    /**
+     * Makes the commits of a master wait for semi-sync ACKs, with the settings of {@link Promote}, in one statement.
+     */
     record ConfigureMaster(int requiredAcks, long ackTimeoutMillis) implements Operation<Boolean> {}
 
     /** Sets whether the commits of a master wait for semi-sync ACKs. */
@@ -95,10 +109,11 @@ public sealed interface Operation<T> {
     record FindCommittingClient() implements Operation<String> {}
 
     /**
-     * Enables the scheduled events of a new master. Returns false, and changes nothing, if it has replicated events and {@code disabled}
-     * is unknown.
+     * Enables the scheduled events of a new master. Returns false, and changes nothing, if it has replicated events and
+     * {@code disabled} is unknown.
      *
-     * @param disabled the events that the operator had disabled on the old master, as {@code schema.name}; null if unknown
+     * @param disabled the events that the operator had disabled on the old master, as {@code schema.name}; null if
+     *     unknown
      */
     record EnableEvents(@Nullable Set<String> disabled) implements Operation<Boolean> {}
 }

@@ -7,10 +7,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the option file of a MySQL or MariaDB server must contain, whatever its role. It never enables semi-sync: a replica that restarts
- * during a failover could acknowledge writes of the old master, and a master must wait for ACKs only once it has replicas.
+ * What the option file of a MySQL or MariaDB server must contain, whatever its role. It never enables semi-sync: a
+ * replica that restarts during a failover could acknowledge writes of the old master, and a master must wait for ACKs
+ * only once it has replicas.
  *
- * @param options for the section {@code [mysqld]}; includes values that are already in effect, because they may not survive a restart
+ * @param options for the section {@code [mysqld]}; includes values that are already in effect, because they may not
+ *     survive a restart
  * @param restartFor the variables and plugins among them that are not in effect, and that only a restart loads
  */
 public record OptionFile(List<Option> options, List<String> restartFor) {
@@ -73,7 +75,9 @@ public record OptionFile(List<Option> options, List<String> restartFor) {
                         .toList());
     }
 
-    /** The variables that must be on, but are not, for a server to pass replicated transactions on. Neither is dynamic. */
+    /**
+     * The variables that must be on, but are not, for a server to pass replicated transactions on. Neither is dynamic.
+     */
     public static List<String> missingForBinaryLog(Map<String, String> settings) {
         return List.of("log_bin", logUpdatesVariable(settings)).stream()
                 .filter(variable -> !ServerStatus.isOn(settings.get(variable)))
@@ -84,7 +88,10 @@ public record OptionFile(List<Option> options, List<String> restartFor) {
         return settings.containsKey("log_replica_updates") ? "log_replica_updates" : "log_slave_updates";
     }
 
-    /** The words for the two sides in the names of semi-sync's plugins and variables. MySQL cannot mix its old and new plugins. */
+    /**
+     * The words for the two sides in the names of semi-sync's plugins and variables. MySQL cannot mix its old and new
+     * plugins.
+     */
     public static List<String> semiSyncSides(ServerStatus status) {
         boolean hasOldNames = status.settings().containsKey("rpl_semi_sync_master_enabled")
                 || status.settings().containsKey("rpl_semi_sync_slave_enabled");

@@ -3,7 +3,10 @@ package io.heliograph.daemon.db;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The settings that a MySQL or MariaDB server needs for a role, as the assignments and options of SQL statements. Immutable. */
+/**
+ * The settings that a MySQL or MariaDB server needs for a role, as the assignments and options of SQL statements.
+ * Immutable.
+ */
 public final class RoleSettings {
 
     /** With any other, a semi-sync master shows a transaction to clients before a replica has it. */
@@ -15,7 +18,9 @@ public final class RoleSettings {
         this.status = status;
     }
 
-    /** The assignments of global variables that make this server a semi-sync master, in the order in which to make them. */
+    /**
+     * The assignments of global variables that make this server a semi-sync master, in the order in which to make them.
+     */
     public List<String> masterAssignments(int acks, long timeoutMillis) {
         List<String> assignments = new ArrayList<>();
         if (status.isSemiSyncReplica()) {
@@ -52,7 +57,10 @@ public final class RoleSettings {
         return assignments;
     }
 
-    /** The options of {@link Flavor#changeSource} with which a replica soon notices a silent source, and reconnects at once. */
+    /**
+     * The options of {@link Flavor#changeSource} with which a replica soon notices a silent source, and reconnects at
+     * once.
+     */
     public List<String> timeoutOptions() {
         List<String> options = new ArrayList<>();
         options.add(status.flavor().sourceOption("heartbeat_period") + " = " + ServerStatus.HEARTBEAT_SECONDS);

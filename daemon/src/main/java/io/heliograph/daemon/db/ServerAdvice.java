@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What is wrong with the configuration of a MySQL or MariaDB server. Each result continues a sentence whose subject is the server. The
- * arguments named {@code sources} are the rows of {@link Flavor#showReplicaStatus}.
+ * What is wrong with the configuration of a MySQL or MariaDB server. Each result continues a sentence whose subject is
+ * the server. The arguments named {@code sources} are the rows of {@link Flavor#showReplicaStatus}.
  */
 public final class ServerAdvice {
 

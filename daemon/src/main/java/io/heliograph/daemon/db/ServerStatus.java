@@ -17,27 +17,32 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of one probe of a database server: identity, GTID sets, role, replication sources and settings. Monitoring and reparenting use
- * the same query. Immutable; the nodes exchange it as JSON.
+ * The result of one probe of a database server: identity, GTID sets, role, replication sources and settings. Monitoring
+ * and reparenting use the same query. Immutable; the nodes exchange it as JSON.
  *
- * @param id {@code server_uuid} of MySQL, {@code server_id} of MariaDB, or {@code system_identifier} of PostgreSQL, which all servers of a
- *     cluster share; empty if unknown. MariaDB's is unique only within one replication topology
- * @param runId identifies the server process: its start time by the server's clock, compared only for equality; empty if unknown
- * @param starts sequence number of MariaDB's current binary log file, which increases with every restart on the same data; 0 if unknown
+ * @param id {@code server_uuid} of MySQL, {@code server_id} of MariaDB, or {@code system_identifier} of PostgreSQL,
+ *     which all servers of a cluster share; empty if unknown. MariaDB's is unique only within one replication topology
+ * @param runId identifies the server process: its start time by the server's clock, compared only for equality; empty
+ *     if unknown
+ * @param starts sequence number of MariaDB's current binary log file, which increases with every restart on the same
+ *     data; 0 if unknown
  * @param timeline PostgreSQL's timeline ID, which increases with each promotion; 0 for other databases
- * @param position {@code gtid_executed} of MySQL, {@code gtid_current_pos} of MariaDB, or the WAL position of PostgreSQL
- * @param history MariaDB's {@code gtid_binlog_state} and {@code gtid_slave_pos}, which also list earlier masters; otherwise empty
+ * @param position {@code gtid_executed} of MySQL, {@code gtid_current_pos} of MariaDB, or the WAL position of
+ *     PostgreSQL
+ * @param history MariaDB's {@code gtid_binlog_state} and {@code gtid_slave_pos}, which also list earlier masters;
+ *     otherwise empty
  * @param received opaque position of the receiver in its source's log; changes while the source sends
  * @param replicas number of connected replicas; -1 if unknown
  * @param isWritable whether it accepts writes
  * @param sources the servers that it replicates from; usually at most one
- * @param replicationBlockers why it cannot be repointed to another master. In this list and the next two, each entry continues a sentence
- *     whose subject is the server
+ * @param replicationBlockers why it cannot be repointed to another master. In this list and the next two, each entry
+ *     continues a sentence whose subject is the server
  * @param promotionBlockers why it cannot be promoted
  * @param failoverWarnings settings that would make an automatic failover slow, or let it lose transactions
  * @param findings the prerequisites that its own settings violate, each with a clause like those of the lists above
  * @param blockedWrites clients whose writes hang; null for none
- * @param settings the MySQL or MariaDB variables that reparenting depends on, plus {@code version} and this node's {@code account}
+ * @param settings the MySQL or MariaDB variables that reparenting depends on, plus {@code version} and this node's
+ *     {@code account}
  */
 @JsonAutoDetect(isGetterVisibility = JsonAutoDetect.Visibility.NONE)
 public record ServerStatus(
@@ -71,8 +76,8 @@ public record ServerStatus(
     public static final double HEARTBEAT_SECONDS = 0.25;
 
     /**
-     * The keys in {@link #settings} for a replica's heartbeat period in seconds, and for the number of heartbeats that it has received. On MySQL, only
-     * periodic probes have them, and only with the {@link Flavor#heartbeatPrivileges}.
+     * The keys in {@link #settings} for a replica's heartbeat period in seconds, and for the number of heartbeats that
+     * it has received. On MySQL, only periodic probes have them, and only with the {@link Flavor#heartbeatPrivileges}.
      */
     public static final String HEARTBEAT_PERIOD = "heartbeat_period";
 
@@ -87,7 +92,10 @@ public record ServerStatus(
     /** The key in {@link #settings} for the delay of a replica in seconds. */
     public static final String DELAY = "delay";
 
-    /** The key in {@link #settings} for a counter that is 0 until this process has written a transaction to its binary log. */
+    /**
+     * The key in {@link #settings} for a counter that is 0 until this process has written a transaction to its binary
+     * log.
+     */
     public static final String BINLOG_WRITES = "binlog_writes";
 
     /** The keys in {@link #settings} for the limit and the number of connections. */
@@ -146,7 +154,8 @@ public record ServerStatus(
      * @param isApplying whether the applier (SQL) thread is running
      * @param lagSeconds replication lag as the replica reports it; -1 if unknown
      * @param retrieved the transactions that the receiver has written to the relay log
-     * @param error the last error of the receiver or applier, by kind and number, without the server's message; empty if there is none
+     * @param error the last error of the receiver or applier, by kind and number, without the server's message; empty
+     *     if there is none
      */
     public record Source(
             String id,
@@ -190,8 +199,8 @@ public record ServerStatus(
         }
 
         /**
-         * Whether the receiver has ended after its last attempt to connect, and not because its login is wrong. MySQL numbers the attempts
-         * in its error. MariaDB only names its limits, so that the time must tell.
+         * Whether the receiver has ended after its last attempt to connect, and not because its login is wrong. MySQL
+         * numbers the attempts in its error. MariaDB only names its limits, so that the time must tell.
          *
          * @param triedFor the longest time for which it can have tried to connect
          */
@@ -306,7 +315,10 @@ public record ServerStatus(
         return executed().contains(retrieved());
     }
 
-    /** The identity of its relay log. {@link RelayLog#EMPTY} without a source, and in a status that another node has probed. */
+    /**
+     * The identity of its relay log. {@link RelayLog#EMPTY} without a source, and in a status that another node has
+     * probed.
+     */
     public RelayLog relayLog() {
         return sources.isEmpty() ? RelayLog.EMPTY : flavor().relayLog(this);
     }
@@ -329,15 +341,18 @@ public record ServerStatus(
         return position.of(id);
     }
 
-    /** Like {@link #originated}, but includes MariaDB transactions that another server's have superseded in the position. */
+    /**
+     * Like {@link #originated}, but includes MariaDB transactions that another server's have superseded in the
+     * position.
+     */
     public GtidSet everOriginated() {
         return history.isEmpty() ? originated() : history.of(id);
     }
 
     /**
      * The transactions with this server's id that the other server has, and this one lacks. A replica would skip them
-     * without an error, so only a rebuild brings them back. A MariaDB server that was rebuilt from a backup lists none of
-     * its own transactions, but has those before its position.
+     * without an error, so only a rebuild brings them back. A MariaDB server that was rebuilt from a backup lists none
+     * of its own transactions, but has those before its position.
      */
     public GtidSet ownMissingFrom(ServerStatus other) {
         GtidSet missing = other.position.union(other.history).of(id).subtract(executed());
@@ -345,16 +360,19 @@ public record ServerStatus(
     }
 
     /**
-     * Those of the given transactions that this MariaDB server does not list, although its {@link #history} reaches back before them. Empty for
-     * MySQL. A replica that was restored from a backup lists nothing before the backup's position, so the history counts from its oldest entry
-     * of another origin. Without one, it counts as complete.
+     * Those of the given transactions that this MariaDB server does not list, although its {@link #history} reaches
+     * back before them. Empty for MySQL. A replica that was restored from a backup lists nothing before the backup's
+     * position, so the history counts from its oldest entry of another origin. Without one, it counts as complete.
      */
     public GtidSet missingFromHistory(GtidSet transactions) {
         GtidSet missing = history.isEmpty() ? GtidSet.NONE : transactions.subtract(executed());
         return missing.isEmpty() ? missing : missing.afterOldestOf(history.subtract(history.of(id)));
     }
 
-    /** Whether it has yet to apply any of the transactions that another server has purged, and so cannot replicate from that one. */
+    /**
+     * Whether it has yet to apply any of the transactions that another server has purged, and so cannot replicate from
+     * that one.
+     */
     public boolean needsAnyOf(GtidSet purged) {
         return !flavor().canResume(this, purged);
     }
@@ -380,8 +398,8 @@ public record ServerStatus(
     }
 
     /**
-     * Whether the two report different host names or ports. That tells two servers apart that share an id, and have started in the same second.
-     * False for a status that another node has probed.
+     * Whether the two report different host names or ports. That tells two servers apart that share an id, and have
+     * started in the same second. False for a status that another node has probed.
      */
     public boolean hasDifferentHostOrPort(ServerStatus other) {
         return differsIn("hostname", other) || differsIn("port", other);
@@ -447,7 +465,10 @@ public record ServerStatus(
 
     // ---- semi-synchronous replication
 
-    /** The name of a semi-sync variable on this server. MySQL 8.0.26 added plugins that say source and replica for master and slave. */
+    /**
+     * The name of a semi-sync variable on this server. MySQL 8.0.26 added plugins that say source and replica for
+     * master and slave.
+     */
     public String semiSyncVariable(boolean isSource, String setting) {
         String newer = "rpl_semi_sync_" + (isSource ? "source_" : "replica_") + setting;
         return settings.containsKey(newer) ? newer : "rpl_semi_sync_" + (isSource ? "master_" : "slave_") + setting;
@@ -492,17 +513,26 @@ public record ServerStatus(
         return semiSyncClients() >= 0 && semiSyncClients() < requiredAcks();
     }
 
-    /** The number of sessions that wait for a semi-sync ACK now. With group commit, one waits on behalf of its whole group. */
+    /**
+     * The number of sessions that wait for a semi-sync ACK now. With group commit, one waits on behalf of its whole
+     * group.
+     */
     public long waitingCommits() {
         return Long.parseUnsignedLong(settings.getOrDefault(semiSyncVariable(true, "wait_sessions"), "0"));
     }
 
-    /** Whether a replica that has received this has a commit that waits here. MySQL adds its GTID only after the ACK, MariaDB before. */
+    /**
+     * Whether a replica that has received this has a commit that waits here. MySQL adds its GTID only after the ACK,
+     * MariaDB before.
+     */
     public boolean areWaitingCommitsIn(GtidSet received) {
         return received.contains(position) && (flavor().executesBeforeAck() || !position.contains(received.of(id)));
     }
 
-    /** Whether it has written these transactions to its binary log. While commits wait for an ACK, MySQL does not list all of its own. */
+    /**
+     * Whether it has written these transactions to its binary log. While commits wait for an ACK, MySQL does not list
+     * all of its own.
+     */
     public boolean hasLogged(GtidSet transactions) {
         boolean isListComplete = waitingCommits() == 0 || flavor().executesBeforeAck();
         return executed().contains(isListComplete ? transactions : transactions.subtract(transactions.of(id)));
@@ -548,7 +578,9 @@ public record ServerStatus(
         return isOn(settings.get(semiSyncVariable(true, "enabled")));
     }
 
-    /** How long a commit waits for an ACK. MariaDB's maximum, the largest unsigned long, becomes {@link Long#MAX_VALUE}. */
+    /**
+     * How long a commit waits for an ACK. MariaDB's maximum, the largest unsigned long, becomes {@link Long#MAX_VALUE}.
+     */
     public long semiSyncTimeoutMillis() {
         long millis = Long.parseUnsignedLong(settings.getOrDefault(semiSyncVariable(true, "timeout"), "10000"));
         return millis < 0 ? Long.MAX_VALUE : millis;
@@ -558,7 +590,10 @@ public record ServerStatus(
         return Integer.parseInt(settings.getOrDefault(new RoleSettings(this).ackCountVariable(), "1"));
     }
 
-    /** The number of ACKs that a commit waits for, if it waits at least a day even when no replica is connected; otherwise 0. */
+    /**
+     * The number of ACKs that a commit waits for, if it waits at least a day even when no replica is connected;
+     * otherwise 0.
+     */
     public int fencingAcks() {
         return isSemiSyncMaster() && semiSyncTimeoutMillis() >= DAY_MILLIS && waitsWithoutReplicas()
                 ? Math.max(1, requiredAcks())
@@ -570,8 +605,9 @@ public record ServerStatus(
     }
 
     /**
-     * Whether this replica would notice a dead master late, time out between two heartbeats of an idle one, or reconnect late. A new net
-     * timeout changes neither of the others (MySQL manual, "CHANGE REPLICATION SOURCE TO Statement"), so they are set together.
+     * Whether this replica would notice a dead master late, time out between two heartbeats of an idle one, or
+     * reconnect late. A new net timeout changes neither of the others (MySQL manual, "CHANGE REPLICATION SOURCE TO
+     * Statement"), so they are set together.
      */
     public boolean hasSlowTimeouts() {
         return hasLongNetTimeout() || needsTimeoutOptions();
@@ -597,11 +633,11 @@ public record ServerStatus(
     }
 
     /**
-     * An opaque value that changes with each event and each heartbeat that this replica receives. A live source changes it at least every {@link
-     * #HEARTBEAT_SECONDS}, unless one event takes longer to arrive.
+     * An opaque value that changes with each event and each heartbeat that this replica receives. A live source changes
+     * it at least every {@link #HEARTBEAT_SECONDS}, unless one event takes longer to arrive.
      *
-     * @return empty if an unchanged value would prove nothing: the heartbeats are slow or unknown, or the receiver is not waiting for an event, as with a
-     *     full disk
+     * @return empty if an unchanged value would prove nothing: the heartbeats are slow or unknown, or the receiver is
+     *     not waiting for an event, as with a full disk
      */
     public Optional<String> receiverProgress() {
         boolean isListening = sources.size() == 1
@@ -678,8 +714,8 @@ public record ServerStatus(
     }
 
     /**
-     * The errant transactions of a server that does not replicate, such as an old master. The master's own transactions do not count,
-     * because its status can be the older one.
+     * The errant transactions of a server that does not replicate, such as an old master. The master's own transactions
+     * do not count, because its status can be the older one.
      */
     public GtidSet errantComparedTo(ServerStatus master) {
         GtidSet missing = retrieved().subtract(master.executed());
@@ -687,7 +723,8 @@ public record ServerStatus(
     }
 
     /**
-     * The transactions of an old master that the current one lacks. Unlike {@link #errantComparedTo}, its size is their number on MariaDB, too.
+     * The transactions of an old master that the current one lacks. Unlike {@link #errantComparedTo}, its size is their
+     * number on MariaDB, too.
      *
      * @param seenEarlier what the old master is known to have had, and may have lost in a crash
      */
@@ -703,10 +740,11 @@ public record ServerStatus(
     }
 
     /**
-     * The transactions that would be lost if this server were erased. On MariaDB, not every number in that set need exist.
+     * The transactions that would be lost if this server were erased. On MariaDB, not every number in that set need
+     * exist.
      *
-     * @param wasMaster whether the master descends from this server. It then has the transactions of earlier masters, even if it was restored from
-     *     a backup that does not list them
+     * @param wasMaster whether the master descends from this server. It then has the transactions of earlier masters,
+     *     even if it was restored from a backup that does not list them
      */
     public GtidSet uniqueComparedTo(ServerStatus master, boolean wasMaster) {
         GtidSet unique = allTransactions().subtract(master.executed());
@@ -716,8 +754,9 @@ public record ServerStatus(
     }
 
     /**
-     * Those of its {@link #uniqueComparedTo unique} transactions that certainly exist. MariaDB's origins share the sequence numbers of their domain, so
-     * these are the last one of each origin, and the numbers after the last transaction that it shares with the master.
+     * Those of its {@link #uniqueComparedTo unique} transactions that certainly exist. MariaDB's origins share the
+     * sequence numbers of their domain, so these are the last one of each origin, and the numbers after the last
+     * transaction that it shares with the master.
      */
     public GtidSet certainPartOf(GtidSet unique) {
         GtidSet shared = allTransactions().subtract(unique);

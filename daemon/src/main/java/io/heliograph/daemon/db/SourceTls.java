@@ -5,8 +5,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The TLS options with which a replica connects to its source (MySQL manual, "CHANGE REPLICATION SOURCE TO Statement"). They are the
- * operator's: a change of source leaves them alone, and a server that has no source copies those of a replica.
+ * The TLS options with which a replica connects to its source (MySQL manual, "CHANGE REPLICATION SOURCE TO Statement").
+ * They are the operator's: a change of source leaves them alone, and a server that has no source copies those of a
+ * replica.
  *
  * @param options the values by name, without the prefix of {@link Flavor#sourceOption}; empty if unknown
  */

@@ -118,7 +118,9 @@ final class Backlog {
         parked.add(head);
     }
 
-    /** Makes up to {@code limit} of these parked heads due, those that were parked first. Returns whether there was one. */
+    /**
+     * Makes up to {@code limit} of these parked heads due, those that were parked first. Returns whether there was one.
+     */
     synchronized boolean unpark(int limit, Predicate<HeadState> isWanted) {
         List<String> names = parked.stream()
                 .filter(isWanted)

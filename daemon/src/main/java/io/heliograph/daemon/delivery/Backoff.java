@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.random.RandomGenerator;
 
 /**
- * Exponential backoff with a cap. A random part of up to half the delay is subtracted, so that nodes do not retry a shared
- * store at the same time.
+ * Exponential backoff with a cap. A random part of up to half the delay is subtracted, so that nodes do not retry a
+ * shared store at the same time.
  */
 final class Backoff {
 

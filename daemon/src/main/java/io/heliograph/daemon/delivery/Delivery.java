@@ -79,8 +79,8 @@ public final class Delivery implements AutoCloseable {
     }
 
     /**
-     * Adds a store, or replaces the one with the same name. A late write of the old worker is harmless: the store's fence
-     * rejects it if it is outdated. Requests that wait for a delivery now wait for the new store.
+     * Adds a store, or replaces the one with the same name. A late write of the old worker is harmless: the store's
+     * fence rejects it if it is outdated. Requests that wait for a delivery now wait for the new store.
      */
     public void put(String name, String type, StoreAdapter adapter, KeyLayout layout, DriftSettings drift) {
         put(name, type, adapter, layout, drift, Duration.ZERO, null);
@@ -89,8 +89,10 @@ public final class Delivery implements AutoCloseable {
     /**
      * As {@link #put(String, String, StoreAdapter, KeyLayout, DriftSettings)}.
      *
-     * @param blankWithoutQuorum after this time without a quorum, the keys of masters in this store are empty; zero for never
-     * @param standbyFor {@code NODE/STORE} if this is a store of another node, and this node its standby writer; null otherwise
+     * @param blankWithoutQuorum after this time without a quorum, the keys of masters in this store are empty; zero for
+     *     never
+     * @param standbyFor {@code NODE/STORE} if this is a store of another node, and this node its standby writer; null
+     *     otherwise
      */
     public synchronized void put(
             String name,
@@ -312,7 +314,10 @@ public final class Delivery implements AutoCloseable {
         return worker == null ? Map.of() : worker.unpublishable(limit);
     }
 
-    /** The revision of a head that a store is known to hold; {@link Revision#NONE} if that is unknown, or the store has no master for it. */
+    /**
+     * The revision of a head that a store is known to hold; {@link Revision#NONE} if that is unknown, or the store has
+     * no master for it.
+     */
     public Revision held(String store, String head) {
         DeliveryWorker worker = workers.get(store);
         return worker == null ? Revision.NONE : worker.held(head);
@@ -327,8 +332,8 @@ public final class Delivery implements AutoCloseable {
     }
 
     /**
-     * Waits until every store of this node holds these revisions, until the timeout, or until {@link #endWaits}. Blocks no
-     * thread.
+     * Waits until every store of this node holds these revisions, until the timeout, or until {@link #endWaits}. Blocks
+     * no thread.
      *
      * @param wanted head to revision
      * @param timeout zero for an immediate result

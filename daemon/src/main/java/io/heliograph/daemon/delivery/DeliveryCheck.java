@@ -16,14 +16,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /**
- * Finds the data centres that would not receive a new master now. A store receives it if at least one of its writers is current, and finds
- * the store up.
+ * Finds the data centres that would not receive a new master now. A store receives it if at least one of its writers is
+ * current, and finds the store up.
  *
  * <p>Threads: any.
  */
 public final class DeliveryCheck {
 
-    /** Between two periodic calls of {@link #problems}, from which this node learns the stores of a node before that node fails. */
+    /**
+     * Between two periodic calls of {@link #problems}, from which this node learns the stores of a node before that
+     * node fails.
+     */
     public static final Duration PAUSE = Duration.ofSeconds(5);
 
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(2);
@@ -32,8 +35,9 @@ public final class DeliveryCheck {
 
     /**
      * @param isCurrent whether the node has applied the leader's commit index in time
-     * @param stores for each store, why it would not receive a write; empty if it would. The key is the same on all writers of a store:
-     *     {@code NODE/STORE}, or {@code @DATACENTER} for a Consul datacenter that nodes reach through their own agents
+     * @param stores for each store, why it would not receive a write; empty if it would. The key is the same on all
+     *     writers of a store: {@code NODE/STORE}, or {@code @DATACENTER} for a Consul datacenter that nodes reach
+     *     through their own agents
      * @param receipts what the node knows of each node, so that a restart of one node loses nothing
      */
     private record Report(boolean isCurrent, Map<String, String> stores, Map<String, LastReceipt> receipts) {}
@@ -56,7 +60,10 @@ public final class DeliveryCheck {
     private final GroupQuery<String, Report> query;
     private final Map<String, LastReceipt> receipts = new ConcurrentHashMap<>();
 
-    /** The nodes that did not respond or lagged in the last call of {@link #problems}, and for which no other node writes. */
+    /**
+     * The nodes that did not respond or lagged in the last call of {@link #problems}, and for which no other node
+     * writes.
+     */
     private volatile Set<String> cutOff = Set.of();
 
     /** @param internalStore name of the store that no proxy reads */
@@ -85,7 +92,10 @@ public final class DeliveryCheck {
                 .handle((index, failure) -> new Report(failure == null, stores, Map.copyOf(receipts)));
     }
 
-    /** Queries all nodes, and returns one line for each node or store that would keep the old master. Blocks for up to three seconds. */
+    /**
+     * Queries all nodes, and returns one line for each node or store that would keep the old master. Blocks for up to
+     * three seconds.
+     */
     public List<String> problems() {
         long applied = log.status().lastApplied();
         Map<String, Optional<Report>> reports = new TreeMap<>();
@@ -129,8 +139,8 @@ public final class DeliveryCheck {
     }
 
     /**
-     * For a data centre that is cut off, the last index in the log that it is known to have received. Empty for any other, for one that no running node has
-     * ever seen, and for one that has only its internal store.
+     * For a data centre that is cut off, the last index in the log that it is known to have received. Empty for any
+     * other, for one that no running node has ever seen, and for one that has only its internal store.
      */
     public OptionalLong lastIndexIfCutOff(String node) {
         LastReceipt last = receipts.get(node);
@@ -139,7 +149,10 @@ public final class DeliveryCheck {
                 : OptionalLong.empty();
     }
 
-    /** Whether other nodes deliver to all stores of this one. If its stores are unknown, one store with a second writer is enough. */
+    /**
+     * Whether other nodes deliver to all stores of this one. If its stores are unknown, one store with a second writer
+     * is enough.
+     */
     private boolean isCovered(String node, Set<String> receiving) {
         LastReceipt last = receipts.get(node);
         return last == null

@@ -15,11 +15,11 @@ import java.util.function.Function;
 /**
  * Notifies requests that wait for a delivery.
  *
- * <p>Workers only call {@link #signal}. The notifier's own thread checks the waiting requests, so that their number does not
- * delay any worker. Number and size of the waiting requests are limited.
+ * <p>Workers only call {@link #signal}. The notifier's own thread checks the waiting requests, so that their number
+ * does not delay any worker. Number and size of the waiting requests are limited.
  *
- * <p>Threads: any. Futures complete on the notifier's thread, or on the caller's if there is nothing to wait for. Callbacks
- * must not block.
+ * <p>Threads: any. Futures complete on the notifier's thread, or on the caller's if there is nothing to wait for.
+ * Callbacks must not block.
  */
 final class DeliveryNotifier implements AutoCloseable {
 
@@ -74,7 +74,8 @@ final class DeliveryNotifier implements AutoCloseable {
     private boolean isClosed;
 
     /**
-     * @param delivered for each store, whether it is known to hold all these revisions or newer ones; called by any thread
+     * @param delivered for each store, whether it is known to hold all these revisions or newer ones; called by any
+     *     thread
      */
     DeliveryNotifier(Function<Map<String, Revision>, Map<String, Boolean>> delivered) {
         this.delivered = delivered;

@@ -38,10 +38,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Writes the desired state to one store, at that store's pace.
  *
- * <p>Level-triggered: a change only marks a head as due. The worker then writes the newest write set of that head. After an
- * outage, the store gets each head once, however often it changed.
+ * <p>Level-triggered: a change only marks a head as due. The worker then writes the newest write set of that head.
+ * After an outage, the store gets each head once, however often it changed.
  *
- * <p>Threads: the {@code step} methods and {@link #awaitWork} belong to the worker's own thread; any thread may call the rest.
+ * <p>Threads: the {@code step} methods and {@link #awaitWork} belong to the worker's own thread; any thread may call
+ * the rest.
  */
 final class DeliveryWorker {
 
@@ -80,7 +81,9 @@ final class DeliveryWorker {
     private final Heartbeat heartbeat;
     private final InstantSource clock;
 
-    /** Whether the store responded to a write since the last successful read: then it is up, though it cannot be read. */
+    /**
+     * Whether the store responded to a write since the last successful read: then it is up, though it cannot be read.
+     */
     private boolean respondedSinceRead;
 
     /** When {@link #blankStored} looks for masters in the store again, by {@link #clock}. */
@@ -161,8 +164,8 @@ final class DeliveryWorker {
     }
 
     /**
-     * Replaces {@link #step} for the standby writer of a store. Without a quorum it writes nothing, because a repair would bring back masters
-     * that the other writer has blanked.
+     * Replaces {@link #step} for the standby writer of a store. Without a quorum it writes nothing, because a repair
+     * would bring back masters that the other writer has blanked.
      */
     Duration stepAsStandby() {
         if (store.quorum().isStale()) {
@@ -205,7 +208,10 @@ final class DeliveryWorker {
         return YIELDING_PAUSE;
     }
 
-    /** Returns whether this node would blank the store, now or soon, but a standby writer with a quorum makes that unnecessary. */
+    /**
+     * Returns whether this node would blank the store, now or soon, but a standby writer with a quorum makes that
+     * unnecessary.
+     */
     private boolean checkStandby() {
         QuorumLoss quorum = store.quorum();
         if (quorum.isEnabled() && quorum.isStale()) {
@@ -236,8 +242,8 @@ final class DeliveryWorker {
     }
 
     /**
-     * No event tells that a permission has been granted, or a login repaired. So the refused write sets take turns, one a second, and as soon as
-     * the store accepts one, all are retried.
+     * No event tells that a permission has been granted, or a login repaired. So the refused write sets take turns, one
+     * a second, and as soon as the store accepts one, all are retried.
      */
     private void retryRefused() {
         if (clock.millis() < retryDueMillis) {
@@ -280,7 +286,10 @@ final class DeliveryWorker {
         }
     }
 
-    /** Repeats itself in a store with a standby writer, which may have restored the masters just before it lost the store again. */
+    /**
+     * Repeats itself in a store with a standby writer, which may have restored the masters just before it lost the
+     * store again.
+     */
     private void blankStored(String prefix) {
         if (clock.millis() < blankDueMillis) {
             return;
@@ -400,8 +409,9 @@ final class DeliveryWorker {
     }
 
     /**
-     * Protects masters that are newer than a restored snapshot. A submit or a blank gives an inherited master a revision that would pass every
-     * fence, so it is first written with its inherited revision. A crash after that write leaves a store that is merely behind.
+     * Protects masters that are newer than a restored snapshot. A submit or a blank gives an inherited master a
+     * revision that would pass every fence, so it is first written with its inherited revision. A crash after that
+     * write leaves a store that is merely behind.
      *
      * @return by head, the results of the write sets that must not be written with their own revision
      */
@@ -594,7 +604,10 @@ final class DeliveryWorker {
         return found;
     }
 
-    /** The revision of a head that the store is known to hold; none if that is unknown, or the store names no master for it. */
+    /**
+     * The revision of a head that the store is known to hold; none if that is unknown, or the store names no master for
+     * it.
+     */
     Revision held(String name) {
         HeadState head = heads.get(name);
         return head == null || head.unpublishable != null ? Revision.NONE : delivered(head);

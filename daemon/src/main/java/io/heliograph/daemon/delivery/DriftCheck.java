@@ -25,13 +25,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks at intervals whether a store still holds the delivered write sets. Keys may have been changed or deleted manually,
- * or the store may have been wiped or restored from a backup.
+ * Checks at intervals whether a store still holds the delivered write sets. Keys may have been changed or deleted
+ * manually, or the store may have been wiped or restored from a backup.
  *
  * <p>A scan reads the store on another thread while deliveries continue. Its result does not count for heads that were
  * written meanwhile. If the store reports changed keys, their write sets are compared within a second or two.
  *
- * <p>Threads: the worker's, except {@link #changed}, {@link #problem} and {@link #sinceVerified}, which any thread may call.
+ * <p>Threads: the worker's, except {@link #changed}, {@link #problem} and {@link #sinceVerified}, which any thread may
+ * call.
  */
 final class DriftCheck {
 
@@ -87,7 +88,10 @@ final class DriftCheck {
     /** When the next liveness check is due, unless another request reaches the store first. */
     private long livenessDueMillis;
 
-    /** Whether no watch is open, because the last full scan had no write set. The first delivery then causes a full scan. */
+    /**
+     * Whether no watch is open, because the last full scan had no write set. The first delivery then causes a full
+     * scan.
+     */
     private boolean isUnwatched;
 
     private @Nullable RunningScan running;
@@ -274,7 +278,10 @@ final class DriftCheck {
         return new ScanReport(toRepair, newer, Optional.empty());
     }
 
-    /** Even {@code drift: alert} repairs services, and keys that this node blanked before it was restarted or reconfigured. */
+    /**
+     * Even {@code drift: alert} repairs services, and keys that this node blanked before it was restarted or
+     * reconfigured.
+     */
     private boolean isToBeRepaired(HeadState head, Drift drift) {
         return settings.policy() == Policy.REPAIR
                 || drift.isService()
@@ -283,7 +290,9 @@ final class DriftCheck {
                         .isPresent();
     }
 
-    /** Checks again at once after an outage, in which the store may have been wiped. Ignores a scan that began before. */
+    /**
+     * Checks again at once after an outage, in which the store may have been wiped. Ignores a scan that began before.
+     */
     void restart() {
         if (running != null) {
             running.result.cancel(false);

@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Compares a store with the delivered write sets, keys and services. Reads one range per tree, that is, per first segment of the keys, or the
- * whole store if there are more than {@value #MAX_TREES} trees.
+ * Compares a store with the delivered write sets, keys and services. Reads one range per tree, that is, per first
+ * segment of the keys, or the whole store if there are more than {@value #MAX_TREES} trees.
  */
 final class DriftScan {
 
@@ -68,7 +68,10 @@ final class DriftScan {
         return drifted;
     }
 
-    /** Reads the range below the prefix, or our keys one by one if that fails: with the data of other applications, the range can be too large, or time out. */
+    /**
+     * Reads the range below the prefix, or our keys one by one if that fails: with the data of other applications, the
+     * range can be too large, or time out.
+     */
     private void read(StoreAdapter adapter, String prefix, Set<String> keys) throws StoreException {
         try {
             keep(adapter.read(prefix), keys);

@@ -68,7 +68,10 @@ final class HeadState {
         isSettledSinceScan = true;
     }
 
-    /** Whether the store has responded to the write set, and has not taken it. Unlike a poison write, it is cheap to retry. */
+    /**
+     * Whether the store has responded to the write set, and has not taken it. Unlike a poison write, it is cheap to
+     * retry.
+     */
     boolean isRefused() {
         return timesPoison == 0 && (rejection != null || fencedBy != null || unpublishable != null);
     }

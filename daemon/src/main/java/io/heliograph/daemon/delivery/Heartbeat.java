@@ -16,8 +16,9 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells an isolated node, through the store that they share, that a standby writer still has a quorum and keeps the store current. The
- * standby changes the value of {@link Limits#HEARTBEAT}; the isolated node times the changes by its own clock, so clocks need not agree.
+ * Tells an isolated node, through the store that they share, that a standby writer still has a quorum and keeps the
+ * store current. The standby changes the value of {@link Limits#HEARTBEAT}; the isolated node times the changes by its
+ * own clock, so clocks need not agree.
  *
  * <p>Threads: the worker's, except {@link #problem}.
  */

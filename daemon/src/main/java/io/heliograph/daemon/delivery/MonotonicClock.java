@@ -4,8 +4,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 
 /**
- * Clock that never goes back, so that changes of the system time do not affect pauses. Its instants count from an arbitrary
- * time: only the difference between two of them is meaningful.
+ * Clock that never goes back, so that changes of the system time do not affect pauses. Its instants count from an
+ * arbitrary time: only the difference between two of them is meaningful.
  *
  * <p>Threads: any.
  */

@@ -29,10 +29,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the masters in this node's stores that are newer than the snapshot that the group was restored from, and proposes them to the group.
+ * Finds the masters in this node's stores that are newer than the snapshot that the group was restored from, and
+ * proposes them to the group.
  *
- * <p>The fences keep these masters in their stores, whether or not this class runs. It has no durable state: after a crash, a leader change or a
- * failed proposal, it reads the store again. See ADR 5.
+ * <p>The fences keep these masters in their stores, whether or not this class runs. It has no durable state: after a
+ * crash, a leader change or a failed proposal, it reads the store again. See ADR 5.
  *
  * <p>Threads: one at a time; any for {@link #warnings}.
  */

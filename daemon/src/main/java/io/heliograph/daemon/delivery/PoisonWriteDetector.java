@@ -27,8 +27,8 @@ final class PoisonWriteDetector {
     }
 
     /**
-     * Chooses the next batch, in the order of {@code due}. At batch size one, heads that did not time out go first. Poison
-     * is chosen only if nothing else is due.
+     * Chooses the next batch, in the order of {@code due}. At batch size one, heads that did not time out go first.
+     * Poison is chosen only if nothing else is due.
      */
     List<HeadState> choose(List<HeadState> due) {
         List<HeadState> healthy =

@@ -73,7 +73,9 @@ public final class StoreEpochs {
         return query.broadcast(timeout.toMillis(), timeout.plus(ROUND_TRIP));
     }
 
-    /** Reads this node's stores in parallel. Stores that take longer than the timeout get a {@link StoreEpoch#problem}. */
+    /**
+     * Reads this node's stores in parallel. Stores that take longer than the timeout get a {@link StoreEpoch#problem}.
+     */
     public Map<String, StoreEpoch> read(Duration timeout) {
         Map<String, CompletableFuture<StoreEpoch>> requests = new LinkedHashMap<>();
         delivery.adapters().forEach((name, adapter) -> {

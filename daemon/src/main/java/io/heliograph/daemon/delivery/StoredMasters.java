@@ -21,14 +21,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Blanks the masters in a store for a node that has not caught up since its start, or that shares the store with a standby
- * writer: the store can hold newer revisions and further clusters.
+ * Blanks the masters in a store for a node that has not caught up since its start, or that shares the store with a
+ * standby writer: the store can hold newer revisions and further clusters.
  *
  * <p>Writes only empty values, and only with a revision from the snapshot or from the store. The fence therefore still
  * rejects older writes, and accepts the repair that follows the catch-up.
  *
  * @param prefix key prefix of masters
- * @param epoch epoch of the snapshot. Unknown keys of lower epochs are an earlier group's: this one could not restore them
+ * @param epoch epoch of the snapshot. Unknown keys of lower epochs are an earlier group's: this one could not restore
+ *     them
  */
 record StoredMasters(StoreWithLayout store, String prefix, long epoch) {
 

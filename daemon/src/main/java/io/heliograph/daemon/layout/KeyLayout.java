@@ -23,8 +23,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines the keys and values that publish a cluster's master in a store, and whether there is a service, too. Plain entries do
- * not change.
+ * Defines the keys and values that publish a cluster's master in a store, and whether there is a service, too. Plain
+ * entries do not change.
  *
  * <p>Threads: any.
  */
@@ -66,7 +66,8 @@ public final class KeyLayout {
     }
 
     /**
-     * @param keys key templates and their value templates, head key first; the classic ones if empty, none if the map is empty
+     * @param keys key templates and their value templates, head key first; the classic ones if empty, none if the map
+     *     is empty
      * @param json key template for a JSON object with master, revision and time; the last key of the write set
      * @param prefix key prefix of masters
      * @throws IllegalArgumentException if a template is invalid, or if two templates can give the same key
@@ -144,9 +145,10 @@ public final class KeyLayout {
     /**
      * Converts a write set to this layout. The revision stays the same.
      *
-     * @return empty if the master has another prefix than the configured one and the head key of the layout has none: then
-     *     the key belongs to the cluster with the configured prefix. Also for what {@link #mastersOnly} omits
-     * @throws IllegalArgumentException if a plain entry, or its deletion, uses a key that this layout reserves for masters
+     * @return empty if the master has another prefix than the configured one and the head key of the layout has none:
+     *     then the key belongs to the cluster with the configured prefix. Also for what {@link #mastersOnly} omits
+     * @throws IllegalArgumentException if a plain entry, or its deletion, uses a key that this layout reserves for
+     *     masters
      */
     public Optional<WriteSet> arrange(WriteSet set) {
         if (omitsPlainEntries) {
@@ -286,7 +288,9 @@ public final class KeyLayout {
                 : templates().stream().anyMatch(template -> template.matches(key, masterPrefix));
     }
 
-    /** Paths that contain all keys of masters, that of the head key first; an empty path if a key begins with the alias. */
+    /**
+     * Paths that contain all keys of masters, that of the head key first; an empty path if a key begins with the alias.
+     */
     public Set<String> roots(String masterPrefix) {
         if (isClassic()) {
             return Set.of(masterPrefix);

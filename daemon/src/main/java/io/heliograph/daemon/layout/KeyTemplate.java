@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Key with placeholders: {@code {prefix}}, only at the beginning, and {@code {alias}}, which must be a segment of its own, so
- * that two clusters never get the same key.
+ * Key with placeholders: {@code {prefix}}, only at the beginning, and {@code {alias}}, which must be a segment of its
+ * own, so that two clusters never get the same key.
  */
 record KeyTemplate(String text) {
 
@@ -14,8 +14,8 @@ record KeyTemplate(String text) {
     static final String ALIAS = "{alias}";
 
     /**
-     * Maximum length in characters. It leaves room for the longest prefix and an alias of 312 bytes. Stores reject keys of
-     * clusters with longer aliases.
+     * Maximum length in characters. It leaves room for the longest prefix and an alias of 312 bytes. Stores reject keys
+     * of clusters with longer aliases.
      */
     static final int MAX_LENGTH = 100;
 

@@ -48,7 +48,9 @@ public record ServiceTemplate(String name, List<String> tags) {
         }
     }
 
-    /** @throws IllegalArgumentException for too many or too long tags, or for a placeholder other than {@code {alias}} */
+    /**
+     * @throws IllegalArgumentException for too many or too long tags, or for a placeholder other than {@code {alias}}
+     */
     public static void checkTags(List<String> tags) {
         if (tags.size() > MAX_TAGS) {
             throw new IllegalArgumentException("has " + tags.size() + " tags; the limit is " + MAX_TAGS);
@@ -69,8 +71,8 @@ public record ServiceTemplate(String name, List<String> tags) {
     }
 
     /**
-     * Inserts the alias, if that gives a DNS label. Otherwise other characters become hyphens, and a hash of the alias follows, so that
-     * two clusters never share a service.
+     * Inserts the alias, if that gives a DNS label. Otherwise other characters become hyphens, and a hash of the alias
+     * follows, so that two clusters never share a service.
      */
     String nameOf(String alias) {
         int room = MAX_LENGTH - (name.length() - ALIAS.length());

@@ -46,7 +46,10 @@ public record StoredMaster(Map<String, String> values) {
         }
     }
 
-    /** Empty if the keys contradict each other, have an invalid IP address, or lack the address or the IPv4 address, which other stores need. */
+    /**
+     * Empty if the keys contradict each other, have an invalid IP address, or lack the address or the IPv4 address,
+     * which other stores need.
+     */
     public Optional<Master> master() {
         return address()
                 .filter(unused -> values.containsKey("ipv4"))

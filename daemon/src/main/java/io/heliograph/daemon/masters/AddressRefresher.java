@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Resolves the host names of the masters periodically. Every node does, so that two can outvote a leader with a stale answer. Each round takes the next {@value #PER_ROUND} clusters, so that a large
- * group does not flood the name servers.
+ * Resolves the host names of the masters periodically. Every node does, so that two can outvote a leader with a stale
+ * answer. Each round takes the next {@value #PER_ROUND} clusters, so that a large group does not flood the name
+ * servers.
  */
 public final class AddressRefresher {
 

@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the IPv4 and the IPv6 address of database hosts. If a host has several of one kind, takes the lowest, so that the
- * result does not depend on their order; a {@link HostLocal} one only if there is no other. The result is this machine's view:
- * {@link MasterAddresses} decides what is published.
+ * Finds the IPv4 and the IPv6 address of database hosts. If a host has several of one kind, takes the lowest, so that
+ * the result does not depend on their order; a {@link HostLocal} one only if there is no other. The result is this
+ * machine's view: {@link MasterAddresses} decides what is published.
  */
 public final class AddressResolver implements AutoCloseable {
 
@@ -43,7 +43,9 @@ public final class AddressResolver implements AutoCloseable {
             return new ResolvedAddresses(HostLocal.matches(ipv4) ? "" : ipv4, HostLocal.matches(ipv6) ? "" : ipv6);
         }
 
-        /** Whether the address that clients prefer, IPv4 if there is one, is valid only on the machine that resolved it. */
+        /**
+         * Whether the address that clients prefer, IPv4 if there is one, is valid only on the machine that resolved it.
+         */
         boolean isHostLocal() {
             return HostLocal.matches(preferred());
         }
@@ -74,8 +76,8 @@ public final class AddressResolver implements AutoCloseable {
      * Resolves hosts in parallel.
      *
      * @param timeout for all hosts together
-     * @return the addresses by host: {@link ResolvedAddresses#NONE} if the host does not exist, empty if the lookup failed
-     *     or timed out
+     * @return the addresses by host: {@link ResolvedAddresses#NONE} if the host does not exist, empty if the lookup
+     *     failed or timed out
      */
     Map<String, Optional<ResolvedAddresses>> resolve(Collection<String> hosts, Duration timeout) {
         return lookUp(hosts, timeout).join();

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Appends the commands of many clusters as one {@link Command.Batch}. A command is appended at once, unless another one is being committed. Those that arrive
- * meanwhile share the next entry. Thread-safe; no method blocks.
+ * Appends the commands of many clusters as one {@link Command.Batch}. A command is appended at once, unless another one
+ * is being committed. Those that arrive meanwhile share the next entry. Thread-safe; no method blocks.
  */
 final class CommandBatcher {
 
@@ -42,7 +42,10 @@ final class CommandBatcher {
         this.log = log;
     }
 
-    /** The outcome has the result of this command alone. A command that cannot join the next batch gets an entry of its own. */
+    /**
+     * The outcome has the result of this command alone. A command that cannot join the next batch gets an entry of its
+     * own.
+     */
     CompletableFuture<CommitOutcome> append(Command command) {
         byte[] bytes = CommandCodec.encode(command);
         String alias = Command.Batch.aliasOf(command).orElse(null);

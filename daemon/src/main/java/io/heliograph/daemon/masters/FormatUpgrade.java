@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Raises the group's {@link FormatLevel} after the last member was upgraded. The leader queries every member for the highest level
- * that it can read. A member that does not respond keeps the level as it is: it may return with the old version.
+ * Raises the group's {@link FormatLevel} after the last member was upgraded. The leader queries every member for the
+ * highest level that it can read. A member that does not respond keeps the level as it is: it may return with the old
+ * version.
  */
 public final class FormatUpgrade {
 

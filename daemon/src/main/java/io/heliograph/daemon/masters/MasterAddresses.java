@@ -30,12 +30,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Decides which IP addresses are published for a master. A node's answer for a name is only its own machine's view: Debian, for one, maps
- * the machine's name to 127.0.1.1. Therefore:
+ * Decides which IP addresses are published for a master. A node's answer for a name is only its own machine's view:
+ * Debian, for one, maps the machine's name to 127.0.1.1. Therefore:
  *
  * <ul>
- *   <li>A {@link HostLocal} answer is not published; the other nodes' answers are taken instead. The exception is a group on loopback
- *       whose nodes all get the same loopback address, for a host that is not known to have another.
+ *   <li>A {@link HostLocal} answer is not published; the other nodes' answers are taken instead. The exception is a
+ *       group on loopback whose nodes all get the same loopback address, for a host that is not known to have another.
  *   <li>A published address changes only to one that more nodes get. See {@link Purpose} for the rest.
  *   <li>A host without a usable answer keeps its last known addresses: DNS must not block a failover.
  * </ul>
@@ -51,7 +51,9 @@ final class MasterAddresses {
     private static final int MAX_KNOWN_HOSTS = 10_000;
 
     enum Purpose {
-        /** Does not wait for other nodes, unless this node's answer is host-local; then it takes the first usable one. */
+        /**
+         * Does not wait for other nodes, unless this node's answer is host-local; then it takes the first usable one.
+         */
         CHANGE_OF_MASTER,
         /** An operator adds or submits a cluster: one node's answer is enough if no other contradicts it. */
         REQUEST,
@@ -219,7 +221,9 @@ final class MasterAddresses {
         return routable.isEmpty() && isOneMachine ? answers : routable;
     }
 
-    /** The most frequent vote, the first of equals, if it outvotes the published addresses; {@code NONE} without votes. */
+    /**
+     * The most frequent vote, the first of equals, if it outvotes the published addresses; {@code NONE} without votes.
+     */
     private static ResolvedAddresses elect(List<ResolvedAddresses> votes, ResolvedAddresses published, int needed) {
         ResolvedAddresses best = votes.stream()
                 .max(Comparator.comparingInt(vote -> Collections.frequency(votes, vote)))
@@ -258,7 +262,8 @@ final class MasterAddresses {
     }
 
     /**
-     * Resolves the masters of these clusters again, and updates {@link #warning}. Blocks for at most three times {@link #TIMEOUT}.
+     * Resolves the masters of these clusters again, and updates {@link #warning}. Blocks for at most three times
+     * {@link #TIMEOUT}.
      *
      * @return by alias, the masters whose addresses must be republished
      */
@@ -303,7 +308,10 @@ final class MasterAddresses {
                                 .equals(ResolvedAddresses.of(published).preferred()));
     }
 
-    /** The masters that this node resolves to a host-local address, or to another than the published one, and the next step. */
+    /**
+     * The masters that this node resolves to a host-local address, or to another than the published one, and the next
+     * step.
+     */
     Optional<String> warning() {
         List<String> lines = new ArrayList<>();
         mismatches.forEach((alias, mismatch) -> {

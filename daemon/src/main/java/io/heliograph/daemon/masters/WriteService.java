@@ -62,17 +62,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Turns a write into a command, appends it to the log and waits until it is committed, and applied on this node. Works on every
- * node.
+ * Turns a write into a command, appends it to the log and waits until it is committed, and applied on this node. Works
+ * on every node.
  *
  * <p>Addresses are resolved before the append, because applying a command must have the same result on every node.
  *
  * <p>The first write of a new group first appends {@link BeginGroup}. It has the group's number, which distinguishes it
- * from other groups of the same name, and an epoch above the highest in its stores: otherwise the revisions of an earlier
- * group would fence it. A group restored from a snapshot always takes a new epoch, because another group may have been
- * restored from the same snapshot.
+ * from other groups of the same name, and an epoch above the highest in its stores: otherwise the revisions of an
+ * earlier group would fence it. A group restored from a snapshot always takes a new epoch, because another group may
+ * have been restored from the same snapshot.
  *
- * <p>Threads: any. Every call but {@link #commit} blocks, for at most the request timeout and a few times {@link MasterAddresses#TIMEOUT}.
+ * <p>Threads: any. Every call but {@link #commit} blocks, for at most the request timeout and a few times
+ * {@link MasterAddresses#TIMEOUT}.
  */
 public final class WriteService {
 
@@ -155,8 +156,8 @@ public final class WriteService {
     }
 
     /**
-     * Returns the alias of the cluster that a failover tool refers to. orchestrator passes the address of the old master for a cluster that has no alias
-     * there, and may repeat the call after the failover.
+     * Returns the alias of the cluster that a failover tool refers to. orchestrator passes the address of the old
+     * master for a cluster that has no alias there, and may repeat the call after the failover.
      *
      * @throws AmbiguousAddressException if the address matches several clusters; so does every method that takes a hint
      */
@@ -193,7 +194,10 @@ public final class WriteService {
                 .orElse(address);
     }
 
-    /** Finds the server that has this address, possibly under another name. Blocks for at most {@link MasterAddresses#TIMEOUT}. */
+    /**
+     * Finds the server that has this address, possibly under another name. Blocks for at most
+     * {@link MasterAddresses#TIMEOUT}.
+     */
     public Optional<HostPort> findServer(HostPort address, List<HostPort> servers) {
         List<HostPort> samePort =
                 servers.stream().filter(each -> each.port() == address.port()).toList();
@@ -310,7 +314,8 @@ public final class WriteService {
     }
 
     /**
-     * Republishes those masters whose host names the nodes now resolve to other IP addresses. Appends nothing if there are none.
+     * Republishes those masters whose host names the nodes now resolve to other IP addresses. Appends nothing if there
+     * are none.
      *
      * @return empty if nothing has changed
      */
@@ -331,7 +336,10 @@ public final class WriteService {
         return changed.isEmpty() ? Optional.empty() : Optional.of(submitResolved(changed));
     }
 
-    /** One line for the status if this node resolves a master to a suspect address; as of {@link #refreshAddresses}. Does not block. */
+    /**
+     * One line for the status if this node resolves a master to a suspect address; as of {@link #refreshAddresses}.
+     * Does not block.
+     */
     public Optional<String> addressWarning() {
         return addresses.warning();
     }
@@ -354,7 +362,10 @@ public final class WriteService {
         return done.with(resolved.warnings());
     }
 
-    /** The alias of the cluster with this alias, name or master. Returns an unknown hint as it is, for the state machine to reject. */
+    /**
+     * The alias of the cluster with this alias, name or master. Returns an unknown hint as it is, for the state machine
+     * to reject.
+     */
     public String aliasOfHint(String hint) {
         return state.get().clusters().find(hint).map(RegisteredCluster::alias).orElse(hint);
     }
@@ -477,7 +488,9 @@ public final class WriteService {
         return new Command.AbortReparent(alias, expected, clock.millis());
     }
 
-    /** Commits {@link Command.BeginRebuild}, which is rejected unless the cluster still has the master that was checked. */
+    /**
+     * Commits {@link Command.BeginRebuild}, which is rejected unless the cluster still has the master that was checked.
+     */
     public WriteOutcome beginRebuild(RegisteredCluster checked, HostPort server, Rebuild.Plan plan, String by) {
         return append(
                 new Command.BeginRebuild(
@@ -503,10 +516,11 @@ public final class WriteService {
     }
 
     /**
-     * Appends a command of the controller, without holding a thread while it waits for DNS or for the quorum. If the command publishes a
-     * master, the key prefix and the IP addresses are filled in first.
+     * Appends a command of the controller, without holding a thread while it waits for DNS or for the quorum. If the
+     * command publishes a master, the key prefix and the IP addresses are filled in first.
      *
-     * @param executor runs the checks before the append, which block only in a new or restored group, and during an upgrade
+     * @param executor runs the checks before the append, which block only in a new or restored group, and during an
+     *     upgrade
      */
     public CompletableFuture<WriteOutcome> commit(Command command, Executor executor) {
         if (command instanceof PromoteMaster promote) {
@@ -688,8 +702,8 @@ public final class WriteService {
     }
 
     /**
-     * The write sets of a command, head key to revision: the command's own, or the older one of a write set that the command
-     * left as it was.
+     * The write sets of a command, head key to revision: the command's own, or the older one of a write set that the
+     * command left as it was.
      */
     private Map<String, Revision> heads(CommandResult.Done done, long index) {
         DesiredState desired = state.get().desired();

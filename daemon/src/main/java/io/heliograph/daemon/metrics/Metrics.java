@@ -285,7 +285,8 @@ public final class Metrics implements DeliveryMetrics {
     }
 
     /**
-     * A change is counted one scrape after its series is created: Prometheus does not see the increase of a counter that first appears with 1.
+     * A change is counted one scrape after its series is created: Prometheus does not see the increase of a counter
+     * that first appears with 1.
      */
     private void updateMasterChanges() {
         uncounted.forEach(Counter::increment);
@@ -405,7 +406,10 @@ public final class Metrics implements DeliveryMetrics {
                 .record(duration);
     }
 
-    /** All metrics in the Prometheus text format. One at a time: a scrape replaces gauges, which another would miss or see twice. */
+    /**
+     * All metrics in the Prometheus text format. One at a time: a scrape replaces gauges, which another would miss or
+     * see twice.
+     */
     public synchronized String scrape() {
         updateStores();
         updateTopology();

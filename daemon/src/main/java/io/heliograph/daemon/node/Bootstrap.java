@@ -35,7 +35,8 @@ public final class Bootstrap {
      * Creates a group with the configured node as its first member. The server must be stopped.
      *
      * @return ids of the members that did not respond, and may belong to a group already
-     * @throws StartupException if the node or another member belongs to a group already, or the data directory cannot be used
+     * @throws StartupException if the node or another member belongs to a group already, or the data directory cannot
+     *     be used
      */
     public static List<String> run(Configuration configuration) throws StartupException {
         try (DataDirectory directory = DataDirectory.open(

@@ -35,8 +35,9 @@ public final class DataDirectory implements AutoCloseable {
     /**
      * Creates the directory if it is missing, locks it, and checks that it belongs to this node.
      *
-     * @throws StartupException if another process uses it, it belongs to another node, or {@code node.json} cannot be read; with
-     *     {@link FailStop#UNSUPPORTED_FORMAT}, before anything is created or changed, if it has the format of another version
+     * @throws StartupException if another process uses it, it belongs to another node, or {@code node.json} cannot be
+     *     read; with {@link FailStop#UNSUPPORTED_FORMAT}, before anything is created or changed, if it has the format
+     *     of another version
      */
     public static DataDirectory open(Path directory, String groupName, String node) throws StartupException {
         Path identity = directory.resolve("node.json");

@@ -28,10 +28,12 @@ public final class DiskFailure {
     private DiskFailure() {}
 
     /**
-     * Writes a temporary file, so that a command fails before it has written half of its files, or in a library that hides the cause.
+     * Writes a temporary file, so that a command fails before it has written half of its files, or in a library that
+     * hides the cause.
      *
      * @param directory need not exist yet
-     * @throws StartupException if its file system is read-only, or has less than {@code bytes} free; other errors are left to the real writes
+     * @throws StartupException if its file system is read-only, or has less than {@code bytes} free; other errors are
+     *     left to the real writes
      */
     public static void probe(Path directory, int bytes) throws StartupException {
         Path file = existing(directory).resolve(".probe-" + UUID.randomUUID());

@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reloads the configuration file. Stores, database logins, the snapshot delay and log settings change at once; other changed keys are
- * reported because they need a restart. Tokens and certificates need no reload: their users watch the files.
+ * Reloads the configuration file. Stores, database logins, the snapshot delay and log settings change at once; other
+ * changed keys are reported because they need a restart. Tokens and certificates need no reload: their users watch the
+ * files.
  */
 public final class FileReload implements Reload {
 

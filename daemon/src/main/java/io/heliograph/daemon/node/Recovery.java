@@ -29,8 +29,8 @@ import java.util.Map;
  * Bootstraps a new group with the state of an old one that lost its majority permanently ({@code heliograph snapshot
  * restore}).
  *
- * <p>The new group has a higher epoch: its own writes are newer than all revisions of the old group. It starts with those
- * masters of this node's stores that are newer than the snapshot; the stores are only read. Nodes of the old
+ * <p>The new group has a higher epoch: its own writes are newer than all revisions of the old group. It starts with
+ * those masters of this node's stores that are newer than the snapshot; the stores are only read. Nodes of the old
  * group that return detect that they are superseded.
  *
  * <p>Nothing is deleted. The new log is completely written and fsynced as {@code raft.new} before the directories are
@@ -222,7 +222,10 @@ public final class Recovery {
         }
     }
 
-    /** Compares this node's stores with the state of the new group. The internal store is never newer than the node's log. */
+    /**
+     * Compares this node's stores with the state of the new group. The internal store is never newer than the node's
+     * log.
+     */
     private NewerMasters.Survey survey(long number) throws IOException {
         StateMachine next = new StateMachine(configuration.group(), new StateListener() {});
         next.restore(machine.snapshotOfNextEpoch(number, 0, List.of()));

@@ -116,7 +116,10 @@ public final class SelfCheck {
                         .toArray(Path[]::new));
     }
 
-    /** The first certificate of each chain, and the last CA of each file to expire: an old one can stay beside its successor. */
+    /**
+     * The first certificate of each chain, and the last CA of each file to expire: an old one can stay beside its
+     * successor.
+     */
     private static List<Certificate> certificates(Configuration configuration) {
         Stream<Certificate> chains = configuration.files("certificate"::equals).stream()
                 .flatMap(chain -> certificates(chain).limit(1));

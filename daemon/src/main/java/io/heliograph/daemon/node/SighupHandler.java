@@ -7,7 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a task on SIGHUP. Java has no supported API for signals: without {@code sun.misc.Signal}, SIGHUP ends the process.
+ * Runs a task on SIGHUP. Java has no supported API for signals: without {@code sun.misc.Signal}, SIGHUP ends the
+ * process.
  *
  * <p>Threads: any.
  */

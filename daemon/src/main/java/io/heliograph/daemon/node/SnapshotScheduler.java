@@ -14,7 +14,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes a snapshot shortly after a master or the configuration of a cluster changes, and when the log is long: until a
- * restarted node has a quorum, its state is its last snapshot. Several changes share one snapshot. It is repeated until its index covers the latest change.
+ * restarted node has a quorum, its state is its last snapshot. Several changes share one snapshot. It is repeated until
+ * its index covers the latest change.
  *
  * <p>Threads: any.
  */

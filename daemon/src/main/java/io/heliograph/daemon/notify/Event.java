@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
  * A master change or a condition.
  *
  * @param id the name of the condition, or the result of {@link #idOf} for a master change
- * @param json as {@code docs/how-to/notifications.md} shows it. Each field is one line without control characters, whatever a caller, a
- *     database or a hook has put into it
+ * @param json as {@code docs/how-to/notifications.md} shows it. Each field is one line without control characters,
+ *     whatever a caller, a database or a hook has put into it
  */
 record Event(Priority priority, Subject subject, String id, ObjectNode json) {
 
@@ -103,7 +103,8 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
     }
 
     /**
-     * Adds the field {@code url}, the subject's view of the web page; and to a condition that holds, the field {@code runbook}.
+     * Adds the field {@code url}, the subject's view of the web page; and to a condition that holds, the field
+     * {@code runbook}.
      *
      * @param node base URL of the node that serves the page; empty if it is unknown
      */

@@ -29,11 +29,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends an event for each master change, and when the condition of a monitored cluster, a node or a store changes. Only the leader sends,
- * through an {@link Outbox} for each receiver.
+ * Sends an event for each master change, and when the condition of a monitored cluster, a node or a store changes. Only
+ * the leader sends, through an {@link Outbox} for each receiver.
  *
- * <p>Delivery is at least once. The Raft log records the revision up to which all receivers have accepted all master changes. To keep the
- * next leader from repeating the newer ones and the current conditions, followers also copy the leader's progress, in memory.
+ * <p>Delivery is at least once. The Raft log records the revision up to which all receivers have accepted all master
+ * changes. To keep the next leader from repeating the newer ones and the current conditions, followers also copy the
+ * leader's progress, in memory.
  *
  * <p>Threads: one calls {@link #round}; any may call the other methods.
  */
@@ -80,8 +81,8 @@ public final class Notifier implements AutoCloseable {
     /**
      * @param receivers closed with this notifier
      * @param timeout of one attempt
-     * @param counter called with {@code accepted} or {@code rejected} for each event, and with {@code failed} for each attempt that is
-     *     repeated
+     * @param counter called with {@code accepted} or {@code rejected} for each event, and with {@code failed} for each
+     *     attempt that is repeated
      */
     public Notifier(
             ReplicatedLog log,
@@ -102,7 +103,8 @@ public final class Notifier implements AutoCloseable {
     }
 
     /**
-     * Sends what is due, or follows the leader's progress. Waits for the Raft log or the leader, but never for a receiver.
+     * Sends what is due, or follows the leader's progress. Waits for the Raft log or the leader, but never for a
+     * receiver.
      *
      * @return the pause before the next call
      */
@@ -266,7 +268,9 @@ public final class Notifier implements AutoCloseable {
         return change.json().path("revision").asLong();
     }
 
-    /** One warning while this node leads and a receiver fails, is too slow, or has rejected an event; otherwise none. */
+    /**
+     * One warning while this node leads and a receiver fails, is too slow, or has rejected an event; otherwise none.
+     */
     public List<NodeWarning> warnings() {
         return warnings;
     }

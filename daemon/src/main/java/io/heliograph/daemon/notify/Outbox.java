@@ -28,9 +28,10 @@ import org.slf4j.LoggerFactory;
 /**
  * What one receiver has accepted, and when it gets the rest.
  *
- * <p>Events wait in queues, each with its own backoff and at most one attempt in progress. A chat has a queue for each priority, and gets
- * its events as one message. Other receivers act on single events, and have a queue for each cluster's master changes and one for each subject's
- * condition. Attempts run one at a time, by priority; only while they are slow do others start beside them.
+ * <p>Events wait in queues, each with its own backoff and at most one attempt in progress. A chat has a queue for each
+ * priority, and gets its events as one message. Other receivers act on single events, and have a queue for each
+ * cluster's master changes and one for each subject's condition. Attempts run one at a time, by priority; only while
+ * they are slow do others start beside them.
  *
  * <p>Threads: the notifier's; nothing blocks.
  */
@@ -109,7 +110,8 @@ final class Outbox {
     /**
      * Records the attempts that have ended, and starts the next ones.
      *
-     * @param events all current ones by priority, master changes oldest first; those that the receiver has got are skipped
+     * @param events all current ones by priority, master changes oldest first; those that the receiver has got are
+     *     skipped
      * @return whether an attempt is likely to end soon
      */
     boolean send(List<Event> events, Instant now) {

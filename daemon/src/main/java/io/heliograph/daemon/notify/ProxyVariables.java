@@ -16,7 +16,9 @@ final class ProxyVariables {
 
     private ProxyVariables() {}
 
-    /** The proxy as the variable names it; {@link Notifications#NO_PROXY} if the host is exempt; empty if there is none. */
+    /**
+     * The proxy as the variable names it; {@link Notifications#NO_PROXY} if the host is exempt; empty if there is none.
+     */
     static String proxyFor(HttpUrl url, Map<String, String> environment) {
         boolean isExempt = Stream.of(
                         get("no_proxy", environment).toLowerCase(Locale.ROOT).split("[,\\s]+"))

@@ -40,10 +40,15 @@ import okhttp3.RequestBody;
 import okhttp3.Response;
 import org.jspecify.annotations.Nullable;
 
-/** Posts events to a URL with HTTP/1.1. Its errors name the host only, because the rest of the URL is often the secret. */
+/**
+ * Posts events to a URL with HTTP/1.1. Its errors name the host only, because the rest of the URL is often the secret.
+ */
 final class Webhook implements Receiver {
 
-    /** Client errors that do not depend on the event: credentials of the receiver or the proxy, timeout, too early, too many requests. */
+    /**
+     * Client errors that do not depend on the event: credentials of the receiver or the proxy, timeout, too early, too
+     * many requests.
+     */
     private static final Set<Integer> RETRYABLE_STATUSES = Set.of(401, 403, 407, 408, 425, 429);
 
     private static final int TOO_MANY_REQUESTS = 429;
@@ -62,7 +67,10 @@ final class Webhook implements Receiver {
     private final ExecutorService threads = Executors.newCachedThreadPool(new DefaultThreadFactory("webhook", true));
     /** The host and the proxy, for errors. */
     private final String route;
-    /** Why nothing can be sent; empty if the proxy is valid. A variable that is meant for other programs must not stop the node. */
+    /**
+     * Why nothing can be sent; empty if the proxy is valid. A variable that is meant for other programs must not stop
+     * the node.
+     */
     private final String proxyError;
 
     /**
@@ -195,7 +203,9 @@ final class Webhook implements Receiver {
                 status == TOO_MANY_REQUESTS || !wait.isZero() ? Outcome.UNAVAILABLE : Outcome.FAILED, error, wait);
     }
 
-    /** Seconds or a date (RFC 9110, section 10.2.3). A date is compared with the receiver's own clock, if it sends that. */
+    /**
+     * Seconds or a date (RFC 9110, section 10.2.3). A date is compared with the receiver's own clock, if it sends that.
+     */
     private static Duration retryAfter(Response response) {
         String text = Objects.requireNonNullElse(response.header("Retry-After"), "");
         Instant date = response.headers().getInstant("Retry-After");
@@ -207,8 +217,8 @@ final class Webhook implements Receiver {
     }
 
     /**
-     * Escapes {@code & < >}, with which Slack writes links and mentions, and breaks up the Markdown links of Teams and Mattermost, and
-     * Mattermost's mentions.
+     * Escapes {@code & < >}, with which Slack writes links and mentions, and breaks up the Markdown links of Teams and
+     * Mattermost, and Mattermost's mentions.
      */
     private static String forChat(String text) {
         return text.replace("&", "&amp;")

@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs programs as child processes. A program inherits nothing from the node's environment, which can hold secrets.
  *
- * <p>Threads: any; only {@link #close} and {@link #recentOutput} block. A running program holds no thread but the JDK's reaper of its process, so that any number of
- * hanging programs delays no other. Its input and output are files, because pipes would need a writer and a reader.
+ * <p>Threads: any; only {@link #close} and {@link #recentOutput} block. A running program holds no thread but the JDK's
+ * reaper of its process, so that any number of hanging programs delays no other. Its input and output are files,
+ * because pipes would need a writer and a reader.
  */
 public final class ProgramRunner implements AutoCloseable {
 
@@ -123,7 +124,9 @@ public final class ProgramRunner implements AutoCloseable {
         }
     }
 
-    /** The finished lines in the last 4 KiB of a running program's output, not sanitised; empty if it is not running. */
+    /**
+     * The finished lines in the last 4 KiB of a running program's output, not sanitised; empty if it is not running.
+     */
     public String recentOutput(String id) {
         File output = outputs.get(id);
         try {

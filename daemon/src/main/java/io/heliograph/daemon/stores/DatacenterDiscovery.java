@@ -22,9 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the list of datacenters from a Consul agent once a minute and adds a store for each. A datacenter that disappears
- * from the list keeps its store, which then shows as down: it may only be disconnected. Until the first response, a
- * placeholder store shows as down, so that no write counts as delivered everywhere.
+ * Reads the list of datacenters from a Consul agent once a minute and adds a store for each. A datacenter that
+ * disappears from the list keeps its store, which then shows as down: it may only be disconnected. Until the first
+ * response, a placeholder store shows as down, so that no write counts as delivered everywhere.
  *
  * <p>Threads: its own; {@link #start} and {@link #close} may be called by any.
  */

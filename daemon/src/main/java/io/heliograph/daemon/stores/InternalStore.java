@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The node's own SQLite store. It is derived from the log, so a damaged file is moved aside, and a new one is filled. A file in which the operator
- * has created other tables stays, and the store's error names it.
+ * The node's own SQLite store. It is derived from the log, so a damaged file is moved aside, and a new one is filled. A
+ * file in which the operator has created other tables stays, and the store's error names it.
  *
  * <p>Threads: any.
  */

@@ -98,8 +98,8 @@ public final class StoreManager implements AutoCloseable {
     }
 
     /**
-     * Replaces all stores except the internal one. Unchanged stores continue. A changed store is opened before the old one
-     * is closed.
+     * Replaces all stores except the internal one. Unchanged stores continue. A changed store is opened before the old
+     * one is closed.
      *
      * @return one line per change
      * @throws IOException if a store cannot be opened; nothing has changed then

@@ -34,7 +34,10 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** {@code heliograph doctor} against a fake MariaDB master with two replicas. {@code DoctorIT} runs its output on real servers. */
+/**
+ * {@code heliograph doctor} against a fake MariaDB master with two replicas. {@code DoctorIT} runs its output on real
+ * servers.
+ */
 class DoctorCommandTest {
 
     private static final String SQL = "doctor orders --sql --user helio --user repl";

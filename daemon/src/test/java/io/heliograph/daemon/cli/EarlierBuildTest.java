@@ -16,7 +16,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Commands reject the data of development builds before 0.1.0, and change none of it. {@code StartIT} covers the server. */
+/**
+ * Commands reject the data of development builds before 0.1.0, and change none of it. {@code StartIT} covers the
+ * server.
+ */
 class EarlierBuildTest {
 
     /** Saved by the last build with the old formats. */

@@ -17,7 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Commands against a real node that runs with the files of a plain {@code heliograph init}: TLS, tokens, no state-changing GETs. */
+/**
+ * Commands against a real node that runs with the files of a plain {@code heliograph init}: TLS, tokens, no
+ * state-changing GETs.
+ */
 @Isolated("a node sets the log level of the process")
 class InitializedNodeTest {
 

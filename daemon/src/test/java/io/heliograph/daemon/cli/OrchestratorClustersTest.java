@@ -14,7 +14,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code import-config --api}, against responses in orchestrator's format, and against a node's orchestrator-compatible API. */
+/**
+ * {@code import-config --api}, against responses in orchestrator's format, and against a node's orchestrator-compatible
+ * API.
+ */
 class OrchestratorClustersTest {
 
     @TempDir

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Compares {@code docs/reference/configuration.md} with the loader. {@code -Dheliograph.write-reference=true} generates the page
- * first.
+ * Compares {@code docs/reference/configuration.md} with the loader. {@code -Dheliograph.write-reference=true} generates
+ * the page first.
  */
 class ConfigurationReferenceTest {
 

@@ -21,8 +21,8 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * Simulates a group, one node that receives the group's log late, and that node's stores. There is one clock and one thread,
- * and the seed determines every event.
+ * Simulates a group, one node that receives the group's log late, and that node's stores. There is one clock and one
+ * thread, and the seed determines every event.
  */
 final class Simulation {
 

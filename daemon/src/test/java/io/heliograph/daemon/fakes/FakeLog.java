@@ -32,8 +32,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * A replicated log in memory. Tests set its role, members and failures. Commands go to a real state machine, and to those of the
- * connected nodes.
+ * A replicated log in memory. Tests set its role, members and failures. Commands go to a real state machine, and to
+ * those of the connected nodes.
  */
 public final class FakeLog implements ReplicatedLog {
 

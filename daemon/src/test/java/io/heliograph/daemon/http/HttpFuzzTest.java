@@ -25,8 +25,8 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Sends random requests to every path: none hits a bug, none hangs, and a rejected one changes nothing. Status 500 is
- * no sign of a bug, because the orchestrator-compatible API uses it for every error, so the test checks the log. {@link Seeds}
- * chooses the requests.
+ * no sign of a bug, because the orchestrator-compatible API uses it for every error, so the test checks the log.
+ * {@link Seeds} chooses the requests.
  */
 @Isolated("captures the log of the whole JVM")
 @Tag("interfaces")

@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A rolling upgrade of three nodes with real Raft logs, on real sockets and disks. The next version differs from this one only in its
- * {@link FormatLevel.Support}: it treats an existing command as new.
+ * A rolling upgrade of three nodes with real Raft logs, on real sockets and disks. The next version differs from this
+ * one only in its {@link FormatLevel.Support}: it treats an existing command as new.
  */
 class FormatUpgradeTest {
 

@@ -79,9 +79,9 @@ public final class Bench implements AutoCloseable {
     }
 
     /**
-     * @param arguments two numbers of clusters to publish (the second only if it is higher), the number of single publishes, and the parts
-     *     to measure, separated by commas: {@code single}, {@code mass}, {@code detected}, {@code monitoring}, {@code failovers}, {@code capacity},
-     *     {@code growth}, {@code etcd}, {@code kubernetes}
+     * @param arguments two numbers of clusters to publish (the second only if it is higher), the number of single
+     *     publishes, and the parts to measure, separated by commas: {@code single}, {@code mass}, {@code detected},
+     *     {@code monitoring}, {@code failovers}, {@code capacity}, {@code growth}, {@code etcd}, {@code kubernetes}
      */
     public static void main(String[] arguments) throws Exception {
         int[] counts = Integer.parseInt(arguments[0]) < Integer.parseInt(arguments[1])
@@ -326,7 +326,10 @@ public final class Bench implements AutoCloseable {
         report.add("… CPU time of the three nodes, until 3 s later", Report.format(used.toNanos() / 1e9 / ROUNDS));
     }
 
-    /** Checks that each Consul has a newer service for each cluster: the nodes write keys without one if the catalog fails. */
+    /**
+     * Checks that each Consul has a newer service for each cluster: the nodes write keys without one if the catalog
+     * fails.
+     */
     private void verifyServices(int count, long former) throws IOException {
         for (ConsulServer consul : consuls.values()) {
             JsonNode node = new ObjectMapper().readTree(consul.call("GET", "/v1/catalog/node/heliograph-masters", ""));
@@ -448,7 +451,10 @@ public final class Bench implements AutoCloseable {
         report.add(title + ", 99 %", Report.percentile(ours, 0.99), Report.percentile(raw, 0.99));
     }
 
-    /** Each caller changes the master of its own cluster, and waits until all three Consuls have it before the next change. */
+    /**
+     * Each caller changes the master of its own cluster, and waits until all three Consuls have it before the next
+     * change.
+     */
     private void measureCallers(int callers, int count) {
         progress(callers + " callers, " + count + " publishes each");
         HeliographNode leader = leader();
@@ -524,7 +530,10 @@ public final class Bench implements AutoCloseable {
         report.add("resident memory of a node with " + 5 * count + " keys", residentMegabytes(leader()) + " MB");
     }
 
-    /** Hooks call all three nodes at the same moment, each on a connection of its own, and repeat a call that is refused. */
+    /**
+     * Hooks call all three nodes at the same moment, each on a connection of its own, and repeat a call that is
+     * refused.
+     */
     private void measureMassPublish(int count) throws Exception {
         progress(count + " publishes at once");
         List<URI> nodes = group.nodes().stream().map(HeliographNode::httpUri).toList();

@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /**
- * Thousands of {@link FakeServer}s, three for each cluster, of which the first is the master. Each has a loopback address of its own. They run in processes of
- * their own, so that their CPU time is known, and none needs more open files than a node.
+ * Thousands of {@link FakeServer}s, three for each cluster, of which the first is the master. Each has a loopback
+ * address of its own. They run in processes of their own, so that their CPU time is known, and none needs more open
+ * files than a node.
  */
 final class FakeDatabases implements AutoCloseable {
 
@@ -91,7 +92,10 @@ final class FakeDatabases implements AutoCloseable {
         }
     }
 
-    /** The {@link System#nanoTime} at which each cluster that the nodes have failed over began to accept writes; sorted. Linux has one such clock for all processes. */
+    /**
+     * The {@link System#nanoTime} at which each cluster that the nodes have failed over began to accept writes; sorted.
+     * Linux has one such clock for all processes.
+     */
     long[] acceptingNanos() {
         LongStream all = order(Order.REPORT, 0, Integer.MAX_VALUE).stream()
                 .flatMap(line -> Arrays.stream(line.split(" ", -1)))

@@ -11,8 +11,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * As much of MySQL 8.4 as monitoring, the set-up of semi-sync and a failover need. Replication takes no time, and the only transactions are the leader's
- * markers. Not thread-safe.
+ * As much of MySQL 8.4 as monitoring, the set-up of semi-sync and a failover need. Replication takes no time, and the
+ * only transactions are the leader's markers. Not thread-safe.
  */
 final class FakeServer {
 
@@ -107,7 +107,10 @@ final class FakeServer {
         isApplying = isReplicating;
     }
 
-    /** The {@link System#nanoTime} from which, after a promotion by the nodes, it was writable and had a replica's ACKs; 0 before. */
+    /**
+     * The {@link System#nanoTime} from which, after a promotion by the nodes, it was writable and had a replica's ACKs;
+     * 0 before.
+     */
     long acceptingNanos() {
         return acceptingNanos;
     }

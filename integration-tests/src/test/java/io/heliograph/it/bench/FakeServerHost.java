@@ -28,8 +28,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A process of {@link FakeDatabases}: serves a range of clusters over the MySQL protocol, on one thread. Reads lines of the form {@code ORDER FIRST END}
- * from standard input, and responds to each with a line. Ends when its input does.
+ * A process of {@link FakeDatabases}: serves a range of clusters over the MySQL protocol, on one thread. Reads lines of
+ * the form {@code ORDER FIRST END} from standard input, and responds to each with a line. Ends when its input does.
  */
 final class FakeServerHost {
 

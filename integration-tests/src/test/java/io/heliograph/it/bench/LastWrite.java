@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Finds the time at which many keys are complete in all Consuls. Reading them repeatedly would take CPU time from the nodes. So
- * this class reads the index of the last write, and the keys only when nothing is written any more.
+ * Finds the time at which many keys are complete in all Consuls. Reading them repeatedly would take CPU time from the
+ * nodes. So this class reads the index of the last write, and the keys only when nothing is written any more.
  */
 final class LastWrite {
     private static final Duration POLL = Duration.ofMillis(40);

@@ -48,7 +48,8 @@ final class MonitoringBench implements AutoCloseable {
     }
 
     /**
-     * Registers the clusters with {@code heliograph apply}. Repeats it for the clusters that have failed, as an operator would.
+     * Registers the clusters with {@code heliograph apply}. Repeats it for the clusters that have failed, as an
+     * operator would.
      *
      * @return its duration and the number of runs, for the report
      */

@@ -18,7 +18,9 @@ import java.net.URI;
 import java.util.List;
 import java.util.Map;
 
-/** An etcd, and a minimal gRPC client that writes the five keys of each cluster in as few transactions as etcd allows. */
+/**
+ * An etcd, and a minimal gRPC client that writes the five keys of each cluster in as few transactions as etcd allows.
+ */
 final class RawEtcd implements StoreBench.Store, AutoCloseable {
     private static final List<String> SUFFIXES = List.of("", "/hostname", "/port", "/ipv4", "/ipv6");
     private static final int MAX_OPERATIONS = 128;

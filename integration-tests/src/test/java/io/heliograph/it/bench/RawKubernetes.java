@@ -18,7 +18,10 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A namespace, and a minimal client that replaces EndpointSlices without a {@code resourceVersion}, as many at a time as a node does. */
+/**
+ * A namespace, and a minimal client that replaces EndpointSlices without a {@code resourceVersion}, as many at a time
+ * as a node does.
+ */
 final class RawKubernetes implements StoreBench.Store {
     private static final int PARALLEL_WRITES = 16;
     private static final Pattern VERSION = Pattern.compile("\"resourceVersion\":\"(\\d+)\"");
@@ -34,7 +37,10 @@ final class RawKubernetes implements StoreBench.Store {
     private final HttpClient http;
     private int created;
 
-    /** Of the last event. Without one, the API server would wait for its cache to reach etcd's revision, which takes a write of an EndpointSlice. */
+    /**
+     * Of the last event. Without one, the API server would wait for its cache to reach etcd's revision, which takes a
+     * write of an EndpointSlice.
+     */
     private volatile String version = "0";
 
     RawKubernetes(KubernetesApiServer server, String namespace) throws IOException {

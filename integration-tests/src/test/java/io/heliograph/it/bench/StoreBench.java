@@ -12,7 +12,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 
-/** Compares three nodes with a minimal client, for a kind of store that has watches. Both are timed until each store's watch has reported every change. */
+/**
+ * Compares three nodes with a minimal client, for a kind of store that has watches. Both are timed until each store's
+ * watch has reported every change.
+ */
 final class StoreBench {
     private static final List<String> IDS = List.of("dc1", "dc2", "dc3");
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
@@ -27,7 +30,10 @@ final class StoreBench {
         /** Calls back once for each write of a cluster, by a node or by {@link #write}. */
         void watch(Runnable changed);
 
-        /** Writes the first clusters of the minimal client as fast as the store allows, and compares nothing. Each call must have another port. */
+        /**
+         * Writes the first clusters of the minimal client as fast as the store allows, and compares nothing. Each call
+         * must have another port.
+         */
         void write(int clusters, int port);
     }
 

@@ -19,8 +19,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Relays to MySQL servers that delay the requests of one database user, who must log in without TLS, and count its round trips. Unlike with
- * {@link TcpRelay#slow}, requests that are sent together arrive together.
+ * Relays to MySQL servers that delay the requests of one database user, who must log in without TLS, and count its
+ * round trips. Unlike with {@link TcpRelay#slow}, requests that are sent together arrive together.
  */
 public final class DistantServers implements AutoCloseable {
 
@@ -56,7 +56,10 @@ public final class DistantServers implements AutoCloseable {
         return "127.0.0.1:" + listener.getLocalPort();
     }
 
-    /** The number of round trips through a relay from the latest occurrence of a statement to the next one of another, both included. */
+    /**
+     * The number of round trips through a relay from the latest occurrence of a statement to the next one of another,
+     * both included.
+     */
     public int roundTrips(String relay, String first, String last) {
         List<Request> sent = requests.stream()
                 .filter(request -> request.port() == HostPort.parse(relay).port())

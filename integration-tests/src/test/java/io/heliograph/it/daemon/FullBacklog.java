@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Makes a listening port drop new connections, without root: the kernel drops attempts to connect while the accept queue
- * is full, so this class fills the queue with its own connections.
+ * Makes a listening port drop new connections, without root: the kernel drops attempts to connect while the accept
+ * queue is full, so this class fills the queue with its own connections.
  */
 final class FullBacklog implements AutoCloseable {
     /** Backlog that the listener must have: enough for a burst, and quick to fill. */

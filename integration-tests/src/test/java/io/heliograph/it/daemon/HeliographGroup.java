@@ -64,7 +64,10 @@ public final class HeliographGroup implements AutoCloseable {
         return nodes.values().stream().filter(other -> !other.equals(node)).toList();
     }
 
-    /** Starts all stopped nodes at the same time and waits until they have a leader and the same state. Bootstraps a new group. */
+    /**
+     * Starts all stopped nodes at the same time and waits until they have a leader and the same state. Bootstraps a new
+     * group.
+     */
     public void startAll() {
         if (nodes.values().stream().allMatch(HeliographNode::isNew)) {
             nodes.values().iterator().next().bootstrap();

@@ -184,7 +184,10 @@ public final class HeliographNode {
         }
     }
 
-    /** The query parameter {@code timeout} with the highest value that fits both this client's timeout and the API's limit. */
+    /**
+     * The query parameter {@code timeout} with the highest value that fits both this client's timeout and the API's
+     * limit.
+     */
     public static String longestWait() {
         return "timeout=" + Math.min(60, JsonClient.TIMEOUT.toSeconds() - 2) + "s";
     }

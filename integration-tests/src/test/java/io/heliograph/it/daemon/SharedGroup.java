@@ -7,8 +7,8 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * One group for the tests of a class, because its start costs more CPU time than most tests. Each test finds all nodes running, and no
- * cluster. The test after a failed one gets a new group.
+ * One group for the tests of a class, because its start costs more CPU time than most tests. Each test finds all nodes
+ * running, and no cluster. The test after a failed one gets a new group.
  */
 public final class SharedGroup implements AfterEachCallback, AfterAllCallback {
 

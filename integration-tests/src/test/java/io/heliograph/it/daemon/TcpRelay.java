@@ -80,8 +80,8 @@ public final class TcpRelay implements AutoCloseable {
     }
 
     /**
-     * Closes all connections. New ones are accepted and stay silent, as with a process that hangs while the kernel accepts.
-     * {@link #heal} closes them.
+     * Closes all connections. New ones are accepted and stay silent, as with a process that hangs while the kernel
+     * accepts. {@link #heal} closes them.
      */
     public void hang() {
         change(State.SILENT);
@@ -234,7 +234,9 @@ public final class TcpRelay implements AutoCloseable {
         }
     }
 
-    /** Resets the connection when the server is not listening; a relay cannot refuse a connection that it has accepted. */
+    /**
+     * Resets the connection when the server is not listening; a relay cannot refuse a connection that it has accepted.
+     */
     private static void reset(Socket client) {
         try {
             client.setSoLinger(true, 0);

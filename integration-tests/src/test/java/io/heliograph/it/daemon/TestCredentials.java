@@ -42,7 +42,10 @@ public final class TestCredentials implements AutoCloseable {
         return cli(Stream.concat(Arrays.stream(command), Arrays.stream(more)).toList());
     }
 
-    /** Creates a token with a password. Its hash has few rounds: on a busy machine, checking a usual one takes longer than clients wait. */
+    /**
+     * Creates a token with a password. Its hash has few rounds: on a busy machine, checking a usual one takes longer
+     * than clients wait.
+     */
     public void createWithPassword(String name, String role, String password) {
         create(name, role);
         byte[] salt = "salt of the tests".getBytes(StandardCharsets.US_ASCII);

@@ -23,7 +23,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A real API server accepts the manifests in a namespace that enforces the Pod Security Standard "restricted".
  *
  * <p>It enforces the standard on pods only, and merely warns of a workload that violates it
- * (https://kubernetes.io/docs/concepts/security/pod-security-admission/). So the tests submit the pods that the controllers would.
+ * (https://kubernetes.io/docs/concepts/security/pod-security-admission/). So the tests submit the pods that the
+ * controllers would.
  */
 @Tag("standalone")
 class KubernetesIT {

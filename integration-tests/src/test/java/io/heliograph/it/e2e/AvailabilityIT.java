@@ -83,7 +83,10 @@ class AvailabilityIT {
         assertThat(sorted.get(KILLS / 2)).isLessThanOrEqualTo(MEDIAN_AFTER_KILL);
     }
 
-    /** Writes continuously. Tries the next node if this one refuses the connection or is stopping; any other error is a failed write. */
+    /**
+     * Writes continuously. Tries the next node if this one refuses the connection or is stopping; any other error is a
+     * failed write.
+     */
     private static final class Writer extends Thread {
         private final List<HeliographNode> nodes;
         private final AtomicBoolean stopped;

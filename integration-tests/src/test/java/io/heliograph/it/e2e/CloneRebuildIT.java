@@ -32,7 +32,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rebuilds a MySQL server while leaders and masters change, with only the plugins and privileges that {@code doctor} prints. */
+/**
+ * Rebuilds a MySQL server while leaders and masters change, with only the plugins and privileges that {@code doctor}
+ * prints.
+ */
 @Tag("ha")
 class CloneRebuildIT {
 

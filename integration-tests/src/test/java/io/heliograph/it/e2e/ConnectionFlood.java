@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Opens 250 connections per second to each of several ports. Half of them stay silent, the others send random bytes or an
- * incomplete TLS handshake.
+ * Opens 250 connections per second to each of several ports. Half of them stay silent, the others send random bytes or
+ * an incomplete TLS handshake.
  */
 final class ConnectionFlood implements AutoCloseable {
 

@@ -29,7 +29,10 @@ class ConnectionLossIT {
     /** Failovers between two kills of the node; a smaller number makes a longer run. */
     private static final int KILL_EVERY = Integer.getInteger("heliograph.kill-every", 40);
 
-    /** Much lower than {@link #FAILOVERS}: ZooKeeper's client reconnects after a second, and may be cut again before it writes. */
+    /**
+     * Much lower than {@link #FAILOVERS}: ZooKeeper's client reconnects after a second, and may be cut again before it
+     * writes.
+     */
     private static final int MIN_VIEWS = 10;
 
     private static final Duration SHORTLY = Duration.ofMillis(400);

@@ -36,7 +36,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Takes real asynchronous clusters without any account of Heliograph to automatic failover, with only the SQL that {@code doctor} prints. */
+/**
+ * Takes real asynchronous clusters without any account of Heliograph to automatic failover, with only the SQL that
+ * {@code doctor} prints.
+ */
 @Tag("standalone")
 @Tag("ha")
 class DoctorIT {
@@ -251,7 +254,8 @@ class DoctorIT {
     }
 
     /**
-     * Passes the command's output to the real client. Omits {@code --binary-mode}, which is only the second line of defence.
+     * Passes the command's output to the real client. Omits {@code --binary-mode}, which is only the second line of
+     * defence.
      *
      * @return the command's standard error
      */

@@ -39,7 +39,10 @@ class FailoverDecisionsIT extends ReparentFixture {
         }
     }
 
-    /** Enables automatic failover with these settings, and with server 2 as the preferred candidate. Returns the warnings. */
+    /**
+     * Enables automatic failover with these settings, and with server 2 as the preferred candidate. Returns the
+     * warnings.
+     */
     private String enableAutoFailover(Map<String, Object> settings) {
         Map<String, Object> body = new HashMap<>(settings);
         body.put("autoFailover", true);
@@ -305,7 +308,10 @@ class FailoverDecisionsIT extends ReparentFixture {
         assertThat(dataLoss()).containsPattern("at most ([6-9]|\\d\\d) s of writes are lost");
     }
 
-    /** With init_rpl_role, crash recovery can truncate an acknowledged transaction. The new master has it under the old one's server_id. */
+    /**
+     * With init_rpl_role, crash recovery can truncate an acknowledged transaction. The new master has it under the old
+     * one's server_id.
+     */
     @Test
     void when_the_old_master_lacks_one_of_its_own_transactions_then_it_needs_a_rebuild() throws Exception {
         replicateSemiSynchronously();

@@ -20,8 +20,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * Imitates an orchestrator whose recoveries are off, and that monitors three servers as the cluster {@code orders}. Like the real one, it has a
- * privileged user, keeps a pool of connections to each server, polls through them, and reconnects when one is killed.
+ * Imitates an orchestrator whose recoveries are off, and that monitors three servers as the cluster {@code orders}.
+ * Like the real one, it has a privileged user, keeps a pool of connections to each server, polls through them, and
+ * reconnects when one is killed.
  */
 final class FakeOrchestrator implements AutoCloseable {
 

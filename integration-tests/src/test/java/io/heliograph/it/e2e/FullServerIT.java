@@ -29,7 +29,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Applications take all connections of every server of a semi-sync cluster, so that no new master has room for a replica. */
+/**
+ * Applications take all connections of every server of a semi-sync cluster, so that no new master has room for a
+ * replica.
+ */
 @Tag("ha")
 class FullServerIT {
 

@@ -43,7 +43,10 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/** Runs the configurations in {@code docs/how-to/connect} with a real HAProxy: connections follow the master, and reach only one. */
+/**
+ * Runs the configurations in {@code docs/how-to/connect} with a real HAProxy: connections follow the master, and reach
+ * only one.
+ */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class HaProxyIT {
 
@@ -365,7 +368,9 @@ class HaProxyIT {
         return new Proxy(HaProxy.start(configuration, Map.of("HELIOGRAPH_TOKEN", token)), port);
     }
 
-    /** The configuration for reads, as the cluster {@code shop}: reads avoid the master, unless the replica is unusable. */
+    /**
+     * The configuration for reads, as the cluster {@code shop}: reads avoid the master, unless the replica is unusable.
+     */
     private static void checkReads(HeliographGroup group, TestCredentials credentials) throws SQLException {
         List<String> blocks = Documentation.blocks("docs/how-to/connect/haproxy.md", "haproxy");
         int port = FreePorts.next();

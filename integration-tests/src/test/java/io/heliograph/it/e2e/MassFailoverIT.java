@@ -18,7 +18,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A network switch fails: hundreds of masters change within a second, one Consul hangs, and the leader dies meanwhile. */
+/**
+ * A network switch fails: hundreds of masters change within a second, one Consul hangs, and the leader dies meanwhile.
+ */
 @Tag("raft")
 class MassFailoverIT {
 

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the shell blocks of the migration guide in their order, on servers that have no account of Heliograph, while orchestrator stays connected. */
+/**
+ * Runs the shell blocks of the migration guide in their order, on servers that have no account of Heliograph, while
+ * orchestrator stays connected.
+ */
 @Tag("interfaces")
 class MigrationIT {
 
@@ -110,7 +113,10 @@ class MigrationIT {
         return follow("heliograph cluster show orders").contains("still waits for semi-sync ACKs");
     }
 
-    /** Without the master's name, too, the statements are right; and with a second cluster in the file, no server executes them. */
+    /**
+     * Without the master's name, too, the statements are right; and with a second cluster in the file, no server
+     * executes them.
+     */
     private void assertAccountsAreMissing() throws Exception {
         assertThat(shell("heliograph apply -f clusters.yaml").stderr()).contains("heliograph doctor -f FILE orders");
         String named = follow("heliograph doctor -f clusters.yaml --sql --master " + address(1));

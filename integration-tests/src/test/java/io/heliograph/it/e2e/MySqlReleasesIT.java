@@ -29,7 +29,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** One node and three MySQL servers with the semi-sync plugins, and otherwise with their default replication settings. */
+/**
+ * One node and three MySQL servers with the semi-sync plugins, and otherwise with their default replication settings.
+ */
 @Tag("standalone")
 @Tag("ha")
 class MySqlReleasesIT {
@@ -224,7 +226,9 @@ class MySqlReleasesIT {
         return TcpRelay.start(0, HostPort.parse(server.address()).port());
     }
 
-    /** Each replica receives part of a transaction of many events, and begins to apply it. Its reconnection is refused. */
+    /**
+     * Each replica receives part of a transaction of many events, and begins to apply it. Its reconnection is refused.
+     */
     private void crashInMidTransaction(MySqlServer master, List<TcpRelay> relays) {
         relays.forEach(relay -> relay.freezeAfter(2_000_000));
         new Thread(() -> {

@@ -34,7 +34,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Firewalls, starved nodes and a silent name server, around servers that are healthy. The application connects directly, and writes throughout. */
+/**
+ * Firewalls, starved nodes and a silent name server, around servers that are healthy. The application connects
+ * directly, and writes throughout.
+ */
 @Tag("ha")
 class NoHarmIT {
 

@@ -86,8 +86,8 @@ record Page(Browser browser) implements AutoCloseable {
     }
 
     /**
-     * Requires that the current view has no axe-core violations, in light and in dark mode, and does not scroll sideways on a phone.
-     * Saves screenshots in {@code target/page}.
+     * Requires that the current view has no axe-core violations, in light and in dark mode, and does not scroll
+     * sideways on a phone. Saves screenshots in {@code target/page}.
      */
     void inspect(String name) {
         browser.setColorScheme("light");

@@ -33,7 +33,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The web page in a real browser, served by three nodes, one of them with a Consul. {@link PageActionsIT} adds database servers. */
+/**
+ * The web page in a real browser, served by three nodes, one of them with a Consul. {@link PageActionsIT} adds database
+ * servers.
+ */
 @Tag("ci")
 class PageIT {
 

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The life of a cluster with automatic failover, while an application writes. Each failure starts from the state that the one before has
- * left. Whenever the master changes, the new one must have every acknowledged write.
+ * The life of a cluster with automatic failover, while an application writes. Each failure starts from the state that
+ * the one before has left. Whenever the master changes, the new one must have every acknowledged write.
  */
 abstract class ProtectionContract {
 

@@ -38,8 +38,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * {@code heliograph rebuild} on three nodes: MySQL with the clone plugin and no supervisor, MariaDB with the shipped hooks. Servers are
- * numbered from 1, the initial master.
+ * {@code heliograph rebuild} on three nodes: MySQL with the clone plugin and no supervisor, MariaDB with the shipped
+ * hooks. Servers are numbered from 1, the initial master.
  */
 @Tag("ha")
 class RebuildIT {
@@ -249,7 +249,10 @@ class RebuildIT {
 
     // ---- steps
 
-    /** Leaves a protected cluster of three servers, with 16 MiB of rows. A fourth server has only its accounts and an empty database. */
+    /**
+     * Leaves a protected cluster of three servers, with 16 MiB of rows. A fourth server has only its accounts and an
+     * empty database.
+     */
     private void start(Product product, int count) throws Exception {
         isMySql = product == Product.MYSQL_8_4;
         servers = closedLater(new RelayedServers(product));

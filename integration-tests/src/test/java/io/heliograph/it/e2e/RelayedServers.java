@@ -30,9 +30,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A master and its asynchronous replicas, with the default timeouts. Each server starts read-only after a crash, as the documentation asks
- * for. Nodes, replicas and applications reach a server through a relay, which is its network; the test's own statements bypass that. Servers
- * are numbered from 1, the initial master.
+ * A master and its asynchronous replicas, with the default timeouts. Each server starts read-only after a crash, as the
+ * documentation asks for. Nodes, replicas and applications reach a server through a relay, which is its network; the
+ * test's own statements bypass that. Servers are numbered from 1, the initial master.
  */
 final class RelayedServers implements AutoCloseable {
 
@@ -54,7 +54,10 @@ final class RelayedServers implements AutoCloseable {
     /** Precedes the command line of each MariaDB server. */
     List<String> commandPrefix = List.of();
 
-    /** Whether {@link #address} is the server's own, so that its {@link #network} has no effect. Set it before {@link #start}. */
+    /**
+     * Whether {@link #address} is the server's own, so that its {@link #network} has no effect. Set it before
+     * {@link #start}.
+     */
     boolean bypassesRelays;
 
     RelayedServers(Product product) {

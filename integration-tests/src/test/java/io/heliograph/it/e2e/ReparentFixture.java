@@ -29,7 +29,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three MariaDB servers, and three nodes that monitor them and may reparent them. Servers are numbered from 1, the initial master. */
+/**
+ * Three MariaDB servers, and three nodes that monitor them and may reparent them. Servers are numbered from 1, the
+ * initial master.
+ */
 abstract class ReparentFixture {
 
     static final Duration SOON = Patience.seconds(30);
@@ -166,7 +169,10 @@ abstract class ReparentFixture {
         return failover(Map.of("dryRun", true)).orThrow().path("readiness");
     }
 
-    /** Waits until the leader says that it would fail over to this server, and that servers in maintenance may be stopped. */
+    /**
+     * Waits until the leader says that it would fail over to this server, and that servers in maintenance may be
+     * stopped.
+     */
     void awaitReady(int candidate) {
         await("readiness").atMost(SOON).untilAsserted(() -> {
             JsonNode readiness = readiness();

@@ -25,7 +25,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code heliograph switchover} and {@code heliograph failover} with three MariaDB servers, while an application writes. */
+/**
+ * {@code heliograph switchover} and {@code heliograph failover} with three MariaDB servers, while an application
+ * writes.
+ */
 @Tag("ha")
 class ReparentIT extends ReparentFixture {
 
@@ -184,7 +187,10 @@ class ReparentIT extends ReparentFixture {
         }
     }
 
-    /** Writes in a server-side loop until the master stops: a pause of this JVM could outlast the quiet period of a demotion. */
+    /**
+     * Writes in a server-side loop until the master stops: a pause of this JVM could outlast the quiet period of a
+     * demotion.
+     */
     private void startHeartbeat() throws SQLException {
         databases.run(1, "create table beats (i serial)");
         new Thread(() -> {
@@ -361,7 +367,10 @@ class ReparentIT extends ReparentFixture {
                 .isTrue();
     }
 
-    /** The lines of the README's first code block with {@code --auto-failover}, with the addresses of this test's servers. */
+    /**
+     * The lines of the README's first code block with {@code --auto-failover}, with the addresses of this test's
+     * servers.
+     */
     private List<String> setUpOfReadme() {
         String[] parts = Documentation.read("README.md").split("(?m)^```.*\\n");
         String block = IntStream.range(0, parts.length)

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What operators see while a data centre lacks the new master, and how soon it has it once the cause is gone. dc3 has an etcd. */
+/**
+ * What operators see while a data centre lacks the new master, and how soon it has it once the cause is gone. dc3 has
+ * an etcd.
+ */
 @Tag("stores")
 class StoreRecoveryIT {
     private static final String OLD = "192.0.2.1:3306";

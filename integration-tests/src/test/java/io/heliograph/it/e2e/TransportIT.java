@@ -60,8 +60,8 @@ class TransportIT {
     }
 
     /**
-     * Starts a node that tries to connect to the members of {@code group}, and waits until both sides log the reason why it
-     * is rejected.
+     * Starts a node that tries to connect to the members of {@code group}, and waits until both sides log the reason
+     * why it is rejected.
      */
     private static void assertRejected(
             GroupBuilder rejected, HeliographGroup group, String nodeReason, String memberReason) throws IOException {

@@ -19,7 +19,8 @@ import java.util.List;
  * hold for each key with these reads included. The checks need no search, and they reject every history that a search
  * with these revisions would reject.
  *
- * <p>{@link RegisterCheck} looks for an order of the master changes by itself, so that a wrong revision cannot hide a lost one.
+ * <p>{@link RegisterCheck} looks for an order of the master changes by itself, so that a wrong revision cannot hide a
+ * lost one.
  *
  * <p>A node serves reads from its applied state, so they may be stale. {@link ReadCheck} checks that a read returns a
  * written value, and that a node never returns an older value than before.

@@ -320,7 +320,9 @@ final class FaultNode {
         Commands.run(List.of("cp", "-r", data().resolve("raft").toString(), copy().toString()));
     }
 
-    /** Replaces its log by the copy, as a backup of the disk does. Its stores are newer. The node must not be running. */
+    /**
+     * Replaces its log by the copy, as a backup of the disk does. Its stores are newer. The node must not be running.
+     */
     void restoreCopy() {
         TestDirectory.delete(data().resolve("raft"));
         Commands.run(List.of("mv", copy().toString(), data().resolve("raft").toString()));

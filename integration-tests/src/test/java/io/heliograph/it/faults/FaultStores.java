@@ -19,7 +19,10 @@ import java.util.Properties;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Runs a Consul and an etcd next to each node, and a {@link StoreWatch} for each of them and each internal store. Threads: any. */
+/**
+ * Runs a Consul and an etcd next to each node, and a {@link StoreWatch} for each of them and each internal store.
+ * Threads: any.
+ */
 final class FaultStores implements AutoCloseable {
 
     /**

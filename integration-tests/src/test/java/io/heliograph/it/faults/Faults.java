@@ -219,9 +219,9 @@ final class Faults {
     }
 
     /**
-     * Restores a node that is cut off from all other nodes and clients. If the others have committed a write since, the links come back, and
-     * the others must continue. Otherwise the restored group has their whole log and would supersede them, so the node stays cut off. Then
-     * an operator wipes the node and its stores.
+     * Restores a node that is cut off from all other nodes and clients. If the others have committed a write since, the
+     * links come back, and the others must continue. Otherwise the restored group has their whole log and would
+     * supersede them, so the node stays cut off. Then an operator wipes the node and its stores.
      */
     Optional<Fault> restore() {
         if (!network.supportsOneWayCuts()) {
@@ -300,8 +300,8 @@ final class Faults {
     }
 
     /**
-     * Shifts the clock of a node by up to an hour. Skips a node that is still starting: it would rightly refuse a certificate that is not yet
-     * valid by its clock.
+     * Shifts the clock of a node by up to an hour. Skips a node that is still starting: it would rightly refuse a
+     * certificate that is not yet valid by its clock.
      */
     Optional<Fault> clock() {
         Duration ahead = Duration.ofSeconds(random.nextInt(7_200) - 3_600);

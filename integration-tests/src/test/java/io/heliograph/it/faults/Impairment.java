@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 
-/** Makes the disk of a node slow or full, or shifts its clock, through a library that its process loads ({@code faults.c}). */
+/**
+ * Makes the disk of a node slow or full, or shifts its clock, through a library that its process loads
+ * ({@code faults.c}).
+ */
 public final class Impairment {
     private static final String LIBRARY = System.getProperty("heliograph.faults.library", "");
     private static final int FIELDS = 3;

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Builds the history of master changes of the whole run from lists that nodes return at different times, because a node keeps
- * only the newest master changes. Threads: any.
+ * Builds the history of master changes of the whole run from lists that nodes return at different times, because a node
+ * keeps only the newest master changes. Threads: any.
  */
 final class MasterChangeLog {
     /** Number of master changes that a node keeps. A shorter list is complete. */

@@ -16,9 +16,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the masters of each cluster without revisions: only by what clients sent and received, and by the documented rules for
- * {@code expected} and {@code generation}. Searches for a linearization: an order that explains every response and
- * respects real time (Wing and Gong). Other checks trust the revisions; this one does not.
+ * Checks the masters of each cluster without revisions: only by what clients sent and received, and by the documented
+ * rules for {@code expected} and {@code generation}. Searches for a linearization: an order that explains every
+ * response and respects real time (Wing and Gong). Other checks trust the revisions; this one does not.
  */
 final class RegisterCheck {
     /** Limit of the search; a history that needs more is reported as undecided. */

@@ -39,7 +39,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Two MariaDB or two MySQL servers, changed through {@link AdminConnections} by a user with the documented privileges. */
+/**
+ * Two MariaDB or two MySQL servers, changed through {@link AdminConnections} by a user with the documented privileges.
+ */
 final class RealPair implements ServerPair {
 
     private static final String ALIAS = "orders";
@@ -130,7 +132,10 @@ final class RealPair implements ServerPair {
         return "set global " + Objects.requireNonNullElse(release, Release.V8_0).semiSync(isMaster) + "enabled = 0";
     }
 
-    /** The result of the preflight test whether server 1 could replicate from server 2, with the TLS options of the latter. */
+    /**
+     * The result of the preflight test whether server 1 could replicate from server 2, with the TLS options of the
+     * latter.
+     */
     String testReplication(ReplicationLogin login) throws ServerError, IOException {
         try (MySqlInspector master = new MySqlInspector(address(1), probe, () -> login)) {
             master.status();
@@ -397,7 +402,10 @@ final class RealPair implements ServerPair {
         return valueOf(otherLeader.missingPrivileges(address(server)));
     }
 
-    /** Makes the leader log in again. Waits for the end of its old sessions, which a user without privileges could not kill to take the lock. */
+    /**
+     * Makes the leader log in again. Waits for the end of its old sessions, which a user without privileges could not
+     * kill to take the lock.
+     */
     void disconnectLeader() {
         leader.release(ALIAS);
         for (int server : List.of(1, 2)) {

@@ -10,7 +10,10 @@ import java.util.concurrent.CompletableFuture;
 /** Two database servers, simulated or real, numbered from 1. */
 interface ServerPair extends AutoCloseable {
 
-    /** Makes server 1 the writable master and server 2 its asynchronous replica, without scheduled events or errant transactions. */
+    /**
+     * Makes server 1 the writable master and server 2 its asynchronous replica, without scheduled events or errant
+     * transactions.
+     */
     void reset();
 
     HostPort address(int server);

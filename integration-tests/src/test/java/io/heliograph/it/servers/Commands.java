@@ -39,7 +39,9 @@ public final class Commands {
         }
     }
 
-    /** Runs a command to its end, and returns its output. If it fails, the exception contains the last lines of that. */
+    /**
+     * Runs a command to its end, and returns its output. If it fails, the exception contains the last lines of that.
+     */
     public static String run(List<String> command) {
         try {
             Path output = Files.createTempFile("heliograph-command", ".log");

@@ -6,7 +6,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 
-/** Starts several servers at once, because most of a start is spent waiting, for example for Consul's first election. */
+/**
+ * Starts several servers at once, because most of a start is spent waiting, for example for Consul's first election.
+ */
 public final class Concurrently {
 
     private Concurrently() {}

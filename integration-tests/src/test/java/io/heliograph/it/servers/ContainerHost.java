@@ -34,7 +34,8 @@ final class ContainerHost implements ServerHost {
     /**
      * Prepares a container. Skips or fails the test if no container engine is running.
      *
-     * @param server the name for "skipped: needs …", and in {@code -Dheliograph.image.<server>}, which names another image
+     * @param server the name for "skipped: needs …", and in {@code -Dheliograph.image.<server>}, which names another
+     *     image
      */
     ContainerHost(String server, String image, int port, int containerPort, Map<String, String> environment) {
         this(server, image);
@@ -52,7 +53,8 @@ final class ContainerHost implements ServerHost {
     }
 
     /**
-     * Prepares a container in this machine's network, so that replicas reach their sources at the addresses that the tests use.
+     * Prepares a container in this machine's network, so that replicas reach their sources at the addresses that the
+     * tests use.
      *
      * @param script for {@code sh}, instead of the image's entry point
      * @param options its arguments; the file that an {@code --option=FILE} names is copied into the container

@@ -25,7 +25,8 @@ final class Databases {
     private Databases() {}
 
     /**
-     * Creates the data directory of a new server. An installation takes seconds, so each program has one, and its servers get copies.
+     * Creates the data directory of a new server. An installation takes seconds, so each program has one, and its
+     * servers get copies.
      *
      * @param installer command without the options for directories
      */

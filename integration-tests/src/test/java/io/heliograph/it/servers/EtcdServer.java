@@ -145,7 +145,10 @@ public final class EtcdServer extends RealServer {
         return values;
     }
 
-    /** Heliograph's keys in a store with the prefix {@code /}, read at one moment. The flags of each are the fence of its write set. */
+    /**
+     * Heliograph's keys in a store with the prefix {@code /}, read at one moment. The flags of each are the fence of
+     * its write set.
+     */
     public Map<String, Stored> entries(String prefix) {
         Map<String, String> all = list("/");
         Map<String, Stored> found = new TreeMap<>();

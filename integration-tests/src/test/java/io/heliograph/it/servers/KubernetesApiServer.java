@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.UUID;
 import org.awaitility.Awaitility;
 
-/** kube-apiserver and etcd on loopback. They validate, authorize and store objects; without controllers and a kubelet, no pod runs. */
+/**
+ * kube-apiserver and etcd on loopback. They validate, authorize and store objects; without controllers and a kubelet,
+ * no pod runs.
+ */
 public final class KubernetesApiServer implements AutoCloseable {
     /** The addresses of Services. */
     public static final String SERVICE_RANGE = "10.96.0.0/16";
@@ -65,7 +68,8 @@ public final class KubernetesApiServer implements AutoCloseable {
     /**
      * As {@link #start()}.
      *
-     * @param commandPrefix put before the command lines of the servers and of kubectl, for example to enter a network namespace
+     * @param commandPrefix put before the command lines of the servers and of kubectl, for example to enter a network
+     *     namespace
      */
     public static KubernetesApiServer start(List<String> commandPrefix) throws IOException {
         KubernetesApiServer server = new KubernetesApiServer(
@@ -130,7 +134,8 @@ public final class KubernetesApiServer implements AutoCloseable {
     /**
      * Creates a namespace with the shipped Role and service account.
      *
-     * @return a directory with the files {@code token} and {@code ca.crt}, as in a pod of that account, and a {@code kubeconfig} with both
+     * @return a directory with the files {@code token} and {@code ca.crt}, as in a pod of that account, and a
+     *     {@code kubeconfig} with both
      */
     public Path prepareStore(String namespace) throws IOException {
         kubectl("create", "namespace", namespace);

@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
-/** MariaDB servers that replicate from the first one. The user {@value #MONITOR} may probe them. Servers are numbered from 1. */
+/**
+ * MariaDB servers that replicate from the first one. The user {@value #MONITOR} may probe them. Servers are numbered
+ * from 1.
+ */
 public final class MariaDbReplicas implements AutoCloseable {
 
     public static final String MONITOR = "helio";

@@ -49,7 +49,10 @@ public final class MySqlServer extends RealServer {
         }
     }
 
-    /** An option for an installed MySQL 8. Other servers run with {@code --no-defaults}, which also ignores {@code SET PERSIST}. */
+    /**
+     * An option for an installed MySQL 8. Other servers run with {@code --no-defaults}, which also ignores
+     * {@code SET PERSIST}.
+     */
     public static final String LOAD_PERSISTED = "--defaults-file=/dev/null";
 
     private static final List<String> SMALL = List.of("--innodb-redo-log-capacity=8M", "--innodb-buffer-pool-size=16M");
@@ -85,8 +88,8 @@ public final class MySqlServer extends RealServer {
     }
 
     /**
-     * Starts a server and waits until its database accepts writes. If MySQL is not installed, it runs in a container; without a container
-     * engine, the test is skipped.
+     * Starts a server and waits until its database accepts writes. If MySQL is not installed, it runs in a container;
+     * without a container engine, the test is skipped.
      *
      * @param options more options of {@code mysqld}
      */

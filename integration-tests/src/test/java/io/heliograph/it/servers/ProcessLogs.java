@@ -11,8 +11,8 @@ import org.junit.jupiter.api.extension.TestInstanceFactoryContext;
 import org.junit.jupiter.api.extension.TestInstancePreConstructCallback;
 
 /**
- * Keeps the output of daemons and servers in {@code target/logs/CLASS}, where it outlives the test. JUnit registers this
- * extension for every class; a JVM runs one class at a time.
+ * Keeps the output of daemons and servers in {@code target/logs/CLASS}, where it outlives the test. JUnit registers
+ * this extension for every class; a JVM runs one class at a time.
  */
 public final class ProcessLogs implements BeforeAllCallback, TestInstancePreConstructCallback {
 
@@ -34,7 +34,9 @@ public final class ProcessLogs implements BeforeAllCallback, TestInstancePreCons
                 .toAbsolutePath();
     }
 
-    /** Returns the log file of the process that runs in this directory. Outside JUnit, it is deleted with the directory. */
+    /**
+     * Returns the log file of the process that runs in this directory. Outside JUnit, it is deleted with the directory.
+     */
     static Path fileFor(TestDirectory directory) {
         Path logs = current;
         if (logs == null) {

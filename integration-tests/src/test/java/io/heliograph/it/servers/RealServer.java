@@ -27,7 +27,9 @@ public abstract sealed class RealServer implements AutoCloseable
         host.kill();
     }
 
-    /** Starts the server with the same ports and data, without waiting, for servers that need others to accept writes. */
+    /**
+     * Starts the server with the same ports and data, without waiting, for servers that need others to accept writes.
+     */
     public void startWithoutWaiting() {
         launch();
     }

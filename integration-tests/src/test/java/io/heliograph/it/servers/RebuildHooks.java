@@ -15,8 +15,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Links to the shipped {@code pre-rebuild} and {@code rebuild} hooks, with settings for the tests' servers. A local shell takes the place of
- * ssh, and this object that of systemd, so a test can still kill or pause a server that was rebuilt.
+ * Links to the shipped {@code pre-rebuild} and {@code rebuild} hooks, with settings for the tests' servers. A local
+ * shell takes the place of ssh, and this object that of systemd, so a test can still kill or pause a server that was
+ * rebuilt.
  */
 public final class RebuildHooks implements AutoCloseable {
     private final TestDirectory directory = TestDirectory.create("rebuild-hooks");
@@ -52,7 +53,10 @@ public final class RebuildHooks implements AutoCloseable {
                 """);
     }
 
-    /** Installs {@link #saveErrant} for any {@link MySqlServer}. Skips or fails the test if mysqlbinlog is not installed. */
+    /**
+     * Installs {@link #saveErrant} for any {@link MySqlServer}. Skips or fails the test if mysqlbinlog is not
+     * installed.
+     */
     public static RebuildHooks forMySql() throws IOException {
         Path binlog = ServerBinaries.mysqlbinlog();
         RebuildHooks hooks = new RebuildHooks();
@@ -64,7 +68,8 @@ public final class RebuildHooks implements AutoCloseable {
     /**
      * Installs both hooks. Skips or fails the test if mariadb-backup is not installed.
      *
-     * @param servers running; the hook rebuilds only those that were started with {@code --read-only} and {@code --log-bin}
+     * @param servers running; the hook rebuilds only those that were started with {@code --read-only} and
+     *     {@code --log-bin}
      */
     public static RebuildHooks forMariaDb(List<MariaDbServer> servers) throws IOException, SQLException {
         ServerBinaries.mariadbBackup();

@@ -18,7 +18,10 @@ public final class ScriptTools {
         return Map.of("CURL", curl.toString(), "JQ", jq.toString());
     }
 
-    /** Compiles {@code faults.c} into a directory, and returns the library. Skips or fails the test if there is no C compiler. */
+    /**
+     * Compiles {@code faults.c} into a directory, and returns the library. Skips or fails the test if there is no C
+     * compiler.
+     */
     public static Path faultsLibrary(Path directory) {
         Path cc = ServerBinaries.cc().orElseThrow(() -> ServerBinaries.missing("cc"));
         Path source = Documentation.file("integration-tests/src/test/native/faults.c");

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * Finds servers on this machine: by environment variable, then where {@code install-servers.sh} unpacks them, then on the
- * PATH and in Debian's directories. With {@code -Dheliograph.servers=containers}, it finds no store and no database, so that each runs in a
- * container.
+ * Finds servers on this machine: by environment variable, then where {@code install-servers.sh} unpacks them, then on
+ * the PATH and in Debian's directories. With {@code -Dheliograph.servers=containers}, it finds no store and no
+ * database, so that each runs in a container.
  */
 public final class ServerBinaries {
     private static final List<Path> DEBIAN_BIN = Stream.of("/usr/local/bin", "/usr/bin", "/usr/local/sbin", "/usr/sbin")
@@ -192,7 +192,8 @@ public final class ServerBinaries {
     }
 
     /**
-     * Fails a test that uses a server which its suite does not install. Such a test would pass on every machine but a new one.
+     * Fails a test that uses a server which its suite does not install. Such a test would pass on every machine but a
+     * new one.
      *
      * @param server its name in {@code install-servers.sh}
      */

@@ -78,8 +78,8 @@ public final class ZooKeeperServer extends RealServer {
     }
 
     /**
-     * Starts an ensemble and waits until each server responds. The servers run as processes, never in containers, because
-     * they must reach each other.
+     * Starts an ensemble and waits until each server responds. The servers run as processes, never in containers,
+     * because they must reach each other.
      */
     public static List<ZooKeeperServer> ensemble(int size) {
         String classpath = ServerBinaries.zookeeperClasspath().orElseThrow(() -> ServerBinaries.missing("zookeeper"));
@@ -105,8 +105,8 @@ public final class ZooKeeperServer extends RealServer {
     }
 
     /**
-     * Starts a server that also accepts TLS connections with client certificates. It runs from the class path of the tests,
-     * because Debian's package lacks libraries for TLS. It accepts the SASL login {@code helio:s3cret}.
+     * Starts a server that also accepts TLS connections with client certificates. It runs from the class path of the
+     * tests, because Debian's package lacks libraries for TLS. It accepts the SASL login {@code helio:s3cret}.
      *
      * @param identity file with certificate and key; {@code ca.pem} must be in the same directory
      */

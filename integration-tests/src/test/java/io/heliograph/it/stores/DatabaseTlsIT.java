@@ -118,7 +118,10 @@ class DatabaseTlsIT {
         }
     }
 
-    /** A hostile server could relay the password, or the challenge response, to another server, but lacks the node's private key. */
+    /**
+     * A hostile server could relay the password, or the challenge response, to another server, but lacks the node's
+     * private key.
+     */
     private static void checkCertificate(
             String jdbcUrl, String administrator, String password, String address, String right) throws Exception {
         try (Connection connection = DriverManager.getConnection(jdbcUrl, administrator, password);

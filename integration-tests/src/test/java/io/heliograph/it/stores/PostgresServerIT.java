@@ -59,7 +59,10 @@ class PostgresServerIT extends SqlServerContract {
                 "options=-c%20default_transaction_isolation=serializable%20-c%20standard_conforming_strings=off");
     }
 
-    /** The pool has one session, which the stores and another client share. A trigger checks what the store's transactions see. */
+    /**
+     * The pool has one session, which the stores and another client share. A trigger checks what the store's
+     * transactions see.
+     */
     @Test
     void when_pgbouncer_pools_transactions_then_each_has_its_settings_and_leaves_none() throws Exception {
         admin().run(

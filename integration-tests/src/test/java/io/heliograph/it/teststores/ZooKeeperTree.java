@@ -27,8 +27,8 @@ public final class ZooKeeperTree implements AutoCloseable {
     }
 
     /**
-     * The key {@code head} and all below it at one moment, with the revision in the fence as flags. Every write changes the
-     * fence, so the keys are consistent if the fence is the same before and after they are read.
+     * The key {@code head} and all below it at one moment, with the revision in the fence as flags. Every write changes
+     * the fence, so the keys are consistent if the fence is the same before and after they are read.
      */
     public Map<String, Stored> entries(String head) throws Exception {
         while (true) {

@@ -49,8 +49,9 @@ final class Application implements AutoCloseable {
     }
 
     /**
-     * Starts an application that knows only the address of one server, until {@link #pinTo} gives it another. It reaches that server during every
-     * cut, as if it were in the same data centre, and keeps its connection open while the server is frozen.
+     * Starts an application that knows only the address of one server, until {@link #pinTo} gives it another. It
+     * reaches that server during every cut, as if it were in the same data centre, and keeps its connection open while
+     * the server is frozen.
      */
     static Application direct(DataCentre server, Duration retryPause) {
         return new Application(DIRECT, directUrl(server), server.database().writePause(), retryPause);

@@ -8,9 +8,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The usual set-up without Heliograph, for comparison. The promotion script publishes the master to every Consul that it reaches.
- * Once a minute, one observer publishes each server that is writable and has no source, as orchestrator does for masters with the
- * alias of the cluster; the last one wins. HAProxy is reloaded after each change.
+ * The usual set-up without Heliograph, for comparison. The promotion script publishes the master to every Consul that
+ * it reaches. Once a minute, one observer publishes each server that is writable and has no source, as orchestrator
+ * does for masters with the alias of the cluster; the last one wins. HAProxy is reloaded after each change.
  */
 final class CommonPractice implements Practice {
 

@@ -27,8 +27,10 @@ abstract sealed class Database {
     /**
      * @param server value of {@code --server}
      * @param isSemiSync whether a master waits for a replica before it acknowledges a row
-     * @param isReparenting whether Heliograph runs the failovers; servers then start read-only, as the documentation requires
-     * @param isRebuilding whether Heliograph also rebuilds servers; they then have every option that {@code doctor --cnf} prints
+     * @param isReparenting whether Heliograph runs the failovers; servers then start read-only, as the documentation
+     *     requires
+     * @param isRebuilding whether Heliograph also rebuilds servers; they then have every option that
+     *     {@code doctor --cnf} prints
      */
     record Settings(String server, boolean isSemiSync, boolean isReparenting, boolean isRebuilding) {}
 
@@ -170,7 +172,8 @@ abstract sealed class Database {
     abstract void repoint(Database master) throws SQLException;
 
     /**
-     * Stands in for the rebuild of a former master: removes its errant GTIDs, so that it can replicate. The errant rows stay, as evidence.
+     * Stands in for the rebuild of a former master: removes its errant GTIDs, so that it can replicate. The errant rows
+     * stay, as evidence.
      */
     abstract void discardErrantGtids(Database master) throws SQLException;
 
@@ -271,7 +274,10 @@ abstract sealed class Database {
         }
     }
 
-    /** Has MySQL's default applier threads, retry count and durability, and the settings that the documentation requires. */
+    /**
+     * Has MySQL's default applier threads, retry count and durability, and the settings that the documentation
+     * requires.
+     */
     private static final class MySql extends Database {
 
         private final Release release;

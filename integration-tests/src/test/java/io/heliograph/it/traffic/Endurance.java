@@ -29,8 +29,8 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * Kills, freezes or cuts off the master again and again, and waits each time until the cluster has healed itself. After the set-up, only the
- * applications write to a server, and the nodes get no request that changes anything.
+ * Kills, freezes or cuts off the master again and again, and waits each time until the cluster has healed itself. After
+ * the set-up, only the applications write to a server, and the nodes get no request that changes anything.
  */
 final class Endurance {
 
@@ -58,7 +58,10 @@ final class Endurance {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-    /** Only the direct application writes at the usual rate, up to the fault. Otherwise, a replica of a busy machine would hardly catch up. */
+    /**
+     * Only the direct application writes at the usual rate, up to the fault. Otherwise, a replica of a busy machine
+     * would hardly catch up.
+     */
     private static final Duration WRITE_PAUSE = Duration.ofMillis(100);
 
     private final List<DataCentre> centres;
@@ -94,7 +97,10 @@ final class Endurance {
         direct = Application.direct(master, WRITE_PAUSE);
     }
 
-    /** Returns whether every round has healed, no acknowledged row is lost, no two masters have acknowledged rows, and all checksums are equal. */
+    /**
+     * Returns whether every round has healed, no acknowledged row is lost, no two masters have acknowledged rows, and
+     * all checksums are equal.
+     */
     boolean run(int count, Random random) throws IOException, SQLException {
         try {
             awaitRedundancy();

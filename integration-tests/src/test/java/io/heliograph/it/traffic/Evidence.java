@@ -239,7 +239,8 @@ final class Evidence {
     /**
      * An isolated data centre must name no master when another one is promoted.
      *
-     * @param isLossless whether the missing ACKs fence the old master. Such a failover does not wait for the keys, which may be blanked a little later
+     * @param isLossless whether the missing ACKs fence the old master. Such a failover does not wait for the keys,
+     *     which may be blanked a little later
      */
     private void checkFence(boolean isLossless) {
         for (Window window : windows) {

@@ -41,7 +41,10 @@ import org.jspecify.annotations.Nullable;
 /** Heliograph nodes monitor the databases, and HAProxy follows Consul as in the documentation. */
 final class HeliographPractice implements Practice {
 
-    /** After this time without a quorum, a node blanks its keys. The promotion script waits longer than this for an isolated data centre. */
+    /**
+     * After this time without a quorum, a node blanks its keys. The promotion script waits longer than this for an
+     * isolated data centre.
+     */
     static final Duration BLANK_WITHOUT_QUORUM = Duration.ofSeconds(4);
 
     /** The same in an asynchronous cluster, where the proxies must stop its writes within {@link #MAX_DATA_LOSS}. */
@@ -176,7 +179,10 @@ final class HeliographPractice implements Practice {
         return directory.path().resolve("heliograph");
     }
 
-    /** Instead of {@link #start}. Forces nothing, and gives the nodes only the accounts and privileges that {@code doctor} prints. */
+    /**
+     * Instead of {@link #start}. Forces nothing, and gives the nodes only the accounts and privileges that
+     * {@code doctor} prints.
+     */
     void startWithAutoRebuild(DataCentre master) {
         register(master);
         grantPrivileges(master);
@@ -190,7 +196,10 @@ final class HeliographPractice implements Practice {
         startProxies();
     }
 
-    /** Repeats {@code doctor} until it prints no grant: it can check the donor's privilege only with those of its first run. */
+    /**
+     * Repeats {@code doctor} until it prints no grant: it can check the donor's privilege only with those of its first
+     * run.
+     */
     private void grantPrivileges(DataCentre master) {
         await(START_TIMEOUT, () -> {
             CliResult doctor = cli("doctor", "orders", "--rebuild", "--sql");
@@ -308,7 +317,10 @@ final class HeliographPractice implements Practice {
                 .findFirst();
     }
 
-    /** Waits until the reparent is done, and the leader has tried to rejoin this server. Returns false if this server has errant transactions and must be rebuilt. */
+    /**
+     * Waits until the reparent is done, and the leader has tried to rejoin this server. Returns false if this server
+     * has errant transactions and must be rebuilt.
+     */
     boolean awaitRejoin(DataCentre server, DataCentre master) {
         JsonNode[] last = {JSON.createObjectNode()};
         await(() -> centres.stream().anyMatch(centre -> {
@@ -410,7 +422,10 @@ final class HeliographPractice implements Practice {
                 && eligible == centres.size() - 1;
     }
 
-    /** Whether every node reports no condition, a protected cluster with all replicas in the semi-sync set, and readiness for a failover. */
+    /**
+     * Whether every node reports no condition, a protected cluster with all replicas in the semi-sync set, and
+     * readiness for a failover.
+     */
     boolean isFullyRedundant(DataCentre master) {
         return centres.stream()
                 .map(this::topology)

@@ -20,8 +20,8 @@ import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 
 /**
- * Runs failovers with a small promotion script, and rejoins the old masters afterwards. How proxies learn of the new master is up to the
- * {@link Practice}.
+ * Runs failovers with a small promotion script, and rejoins the old masters afterwards. How proxies learn of the new
+ * master is up to the {@link Practice}.
  */
 final class Operator {
 
@@ -54,8 +54,10 @@ final class Operator {
     }
 
     /**
-     * @param repointedMicros when the first replica was repointed, or Heliograph began the reparent; 0 for the first master
-     * @param decidedMicros until when the master before may be published; a switchover can begin long after it was first requested
+     * @param repointedMicros when the first replica was repointed, or Heliograph began the reparent; 0 for the first
+     *     master
+     * @param decidedMicros until when the master before may be published; a switchover can begin long after it was
+     *     first requested
      */
     record Promotion(long atMicros, long repointedMicros, long decidedMicros, DataCentre master) {}
 
@@ -64,7 +66,10 @@ final class Operator {
     /** How long an old master is writable beside the new one. */
     private static final Duration SPLIT_BRAIN_TIME = Duration.ofSeconds(3);
 
-    /** If Heliograph reparents, a data centre is cut off at least this long: well beyond the failover and the maximum data loss. */
+    /**
+     * If Heliograph reparents, a data centre is cut off at least this long: well beyond the failover and the maximum
+     * data loss.
+     */
     private static final Duration CUT_TIME = Duration.ofSeconds(15);
 
     private final List<DataCentre> centres;

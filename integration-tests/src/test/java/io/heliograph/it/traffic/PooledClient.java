@@ -15,8 +15,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * An application with HikariCP and Connector/J, set up as in the guide. It is a process of its own, because a JVM has one DNS cache. Prints {@code ok POOL
- * MICROS SERVER_ID ROW} for each statement that succeeds, and {@code failed POOL MICROS ERROR_CODE} for the others.
+ * An application with HikariCP and Connector/J, set up as in the guide. It is a process of its own, because a JVM has
+ * one DNS cache. Prints {@code ok POOL MICROS SERVER_ID ROW} for each statement that succeeds, and
+ * {@code failed POOL MICROS ERROR_CODE} for the others.
  */
 public final class PooledClient {
     static final String GUIDE = "docs/how-to/connect/application.md";
@@ -26,7 +27,10 @@ public final class PooledClient {
 
     private static final Duration PAUSE = Duration.ofMillis(150);
 
-    /** A pool prefers the connection that a thread has used last, so one thread would not show a second one that is stuck. */
+    /**
+     * A pool prefers the connection that a thread has used last, so one thread would not show a second one that is
+     * stuck.
+     */
     private static final int THREADS = 2;
 
     private final int id;

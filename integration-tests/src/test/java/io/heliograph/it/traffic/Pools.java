@@ -18,12 +18,18 @@ import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
-/** Runs {@link PooledClient}s through a switchover, a crash and a hang of the master, and checks where their connections end up. */
+/**
+ * Runs {@link PooledClient}s through a switchover, a crash and a hang of the master, and checks where their connections
+ * end up.
+ */
 final class Pools implements AutoCloseable {
     private static final List<Scenario> SCENARIOS =
             List.of(Scenario.SWITCHOVER, Scenario.MASTER_KILLED, Scenario.MASTER_HANGS);
 
-    /** Longer than a drain, during which a former master gets no reads; far below the lifetime of a connection, which would hide a defect. */
+    /**
+     * Longer than a drain, during which a former master gets no reads; far below the lifetime of a connection, which
+     * would hide a defect.
+     */
     private static final Duration RECOVERY = Duration.ofSeconds(90);
 
     /** A pool has recovered when it has had no error for this long. */

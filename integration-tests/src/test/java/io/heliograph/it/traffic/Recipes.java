@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 
-/** Sets up the ways to reach a master in one data centre, with the configurations in the guides. All listen on its loopback interface. */
+/**
+ * Sets up the ways to reach a master in one data centre, with the configurations in the guides. All listen on its
+ * loopback interface.
+ */
 final class Recipes {
     static final String PROXY_FOR_WRITES = "127.0.0.1:3316";
     static final String PROXY_FOR_READS = "127.0.0.1:3317";

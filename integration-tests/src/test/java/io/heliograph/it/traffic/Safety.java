@@ -11,23 +11,25 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Judges the acknowledged rows of a run in which Heliograph reparents. All times are the applications', in microseconds since the epoch.
+ * Judges the acknowledged rows of a run in which Heliograph reparents. All times are the applications', in microseconds
+ * since the epoch.
  *
  * <h2>Data loss</h2>
  *
- * No row may be lost, except in a failover of an asynchronous cluster. There, the first and the last lost row must have been acknowledged
- * within the maximum data loss of each other.
+ * No row may be lost, except in a failover of an asynchronous cluster. There, the first and the last lost row must have
+ * been acknowledged within the maximum data loss of each other.
  *
  * <h2>Split brain</h2>
  *
- * No other server may acknowledge a row once the new master has acknowledged its first. A row of the old master that was sent before that
- * moment, and that every server has, does not count: it was committed before the promotion, and only the reply was late.
+ * No other server may acknowledge a row once the new master has acknowledged its first. A row of the old master that
+ * was sent before that moment, and that every server has, does not count: it was committed before the promotion, and
+ * only the reply was late.
  *
  * <h2>A frozen master</h2>
  *
- * Nothing can fence a frozen server. In an asynchronous cluster, it completes the commits in flight when it thaws, and accepts more until a
- * node fences it. The rows that it acknowledges within the maximum data loss after the thaw are counted on their own, and do not fail the
- * run. Later ones do, and so does any in a semi-synchronous cluster.
+ * Nothing can fence a frozen server. In an asynchronous cluster, it completes the commits in flight when it thaws, and
+ * accepts more until a node fences it. The rows that it acknowledges within the maximum data loss after the thaw are
+ * counted on their own, and do not fail the run. Later ones do, and so does any in a semi-synchronous cluster.
  */
 final class Safety {
 
@@ -58,7 +60,8 @@ final class Safety {
     /**
      * @param longestLossMicros longest time between the first and the last row that one failover lost
      * @param splitBrainRows rows that a second master acknowledged
-     * @param thawedRows lost rows that an asynchronous master acknowledged just after it thawed; in neither of the other figures
+     * @param thawedRows lost rows that an asynchronous master acknowledged just after it thawed; in neither of the
+     *     other figures
      * @param notes losses that the rules allow
      * @param problems violations; the run fails if there is one
      */

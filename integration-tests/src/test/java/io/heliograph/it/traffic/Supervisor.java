@@ -9,7 +9,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Restarts every database server that has exited, unless it was stopped on purpose: what systemd does with {@code Restart=always}. */
+/**
+ * Restarts every database server that has exited, unless it was stopped on purpose: what systemd does with
+ * {@code Restart=always}.
+ */
 final class Supervisor implements AutoCloseable {
 
     /** Has a file for each server that must stay down, named after its address. */

@@ -26,8 +26,9 @@ public final class TrafficRun {
     private TrafficRun() {}
 
     /**
-     * Exit codes: 0 if no row was written to a wrong server, no wrong master was published, and everything recovered; if Heliograph
-     * reparents, the rules of {@link Safety} must hold, too. With {@code --endurance}, see {@link Endurance#run}; with {@code --pools}, {@link Pools#run}.
+     * Exit codes: 0 if no row was written to a wrong server, no wrong master was published, and everything recovered;
+     * if Heliograph reparents, the rules of {@link Safety} must hold, too. With {@code --endurance}, see
+     * {@link Endurance#run}; with {@code --pools}, {@link Pools#run}.
      *
      * @param arguments pairs of option and value, which {@code traffic.sh} has checked
      */

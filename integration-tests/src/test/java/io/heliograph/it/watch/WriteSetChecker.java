@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Checks what a reader sees of one database cluster's keys: revisions only rise, a revision has one value, and every view
- * is one whole write set. The views must be passed in the order in which they were read. Threads: any.
+ * Checks what a reader sees of one database cluster's keys: revisions only rise, a revision has one value, and every
+ * view is one whole write set. The views must be passed in the order in which they were read. Threads: any.
  */
 public final class WriteSetChecker {
     private static final int MAX_ANOMALIES = 20;

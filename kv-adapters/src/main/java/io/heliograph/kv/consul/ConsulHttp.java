@@ -437,8 +437,8 @@ final class ConsulHttp implements AutoCloseable {
     }
 
     /**
-     * Adds datacenter, credentials and server name. Also restores the slashes in keys, which Retrofit escapes, because some proxies do not
-     * accept escaped ones.
+     * Adds datacenter, credentials and server name. Also restores the slashes in keys, which Retrofit escapes, because
+     * some proxies do not accept escaped ones.
      */
     private Request prepare(Interceptor.Chain chain, ConsulSettings settings) throws IOException {
         if (closed) {

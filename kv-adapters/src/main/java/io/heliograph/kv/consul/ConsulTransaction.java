@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 record ConsulTransaction(List<PendingWrite> writes) {
 
     /**
-     * Consul's limit of operations per transaction, minus the one that checks the owner and the one for the services' node. The
-     * largest write set has one operation more; it has no service, and is sent alone.
+     * Consul's limit of operations per transaction, minus the one that checks the owner and the one for the services'
+     * node. The largest write set has one operation more; it has no service, and is sent alone.
      */
     static final int MAX_OPERATIONS = 64 - 2;
 

@@ -55,8 +55,8 @@ final class ConsulWatch {
     }
 
     /**
-     * As {@link io.heliograph.kv.StoreAdapter#watch}; reports the path, not the changed key. Waits a moment for the first response for each new
-     * path, because earlier changes are not reported.
+     * As {@link io.heliograph.kv.StoreAdapter#watch}; reports the path, not the changed key. Waits a moment for the
+     * first response for each new path, because earlier changes are not reported.
      */
     void watch(Collection<String> paths, Consumer<String> changed) {
         wanted = Set.copyOf(paths);

@@ -30,8 +30,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gRPC connection to one member of an etcd cluster at a time, and its login. After an outage, the next request opens a new channel to the
- * next member, so that gRPC's own back-off of up to two minutes never delays a recovery.
+ * The gRPC connection to one member of an etcd cluster at a time, and its login. After an outage, the next request
+ * opens a new channel to the next member, so that gRPC's own back-off of up to two minutes never delays a recovery.
  *
  * <p>Threads: any.
  */

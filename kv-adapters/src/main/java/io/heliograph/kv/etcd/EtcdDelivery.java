@@ -22,12 +22,16 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one batch to etcd, without reading first. A request is one transaction that checks the owner. It contains a nested transaction for each
- * write set, in which etcd itself compares the fence. Fences have a fixed width, so that their order as bytes is their order as numbers.
+ * Writes one batch to etcd, without reading first. A request is one transaction that checks the owner. It contains a
+ * nested transaction for each write set, in which etcd itself compares the fence. Fences have a fixed width, so that
+ * their order as bytes is their order as numbers.
  */
 final class EtcdDelivery {
 
-    /** A transaction and any of its nested ones may have 128 operations together ({@code --max-txn-ops}). A write set needs up to 63. */
+    /**
+     * A transaction and any of its nested ones may have 128 operations together ({@code --max-txn-ops}). A write set
+     * needs up to 63.
+     */
     private static final int MAX_WRITE_SETS_PER_REQUEST = 63;
 
     /** Well below the default of {@code --max-request-bytes}, 1.5 MiB. */
@@ -148,7 +152,10 @@ final class EtcdDelivery {
         return request.build();
     }
 
-    /** The success branch means "fenced", and the failure branch writes. A comparison with a missing key is false, so a new head is written. */
+    /**
+     * The success branch means "fenced", and the failure branch writes. A comparison with a missing key is false, so a
+     * new head is written.
+     */
     private RequestOp transaction(WriteSet set) {
         String fence = Fences.fenceKey(set.head());
         TxnRequest.Builder transaction = TxnRequest.newBuilder()

@@ -29,9 +29,10 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Stores write sets in etcd, through its gRPC API (v3; etcd 3.3 or later, for nested transactions). Key {@code a/b} is the configured prefix
- * followed by {@code a/b}. The revision of a write set is in its {@link Fences#fenceKey}, and the owner in {@link Owner#KEY}; both have the prefix,
- * too. etcd's own revisions are not used, because they start again after a restore.
+ * Stores write sets in etcd, through its gRPC API (v3; etcd 3.3 or later, for nested transactions). Key {@code a/b} is
+ * the configured prefix followed by {@code a/b}. The revision of a write set is in its {@link Fences#fenceKey}, and the
+ * owner in {@link Owner#KEY}; both have the prefix, too. etcd's own revisions are not used, because they start again
+ * after a restore.
  *
  * <h2>Threads</h2>
  *
@@ -39,8 +40,9 @@ import java.util.stream.Stream;
  *
  * <h2>Time and failures</h2>
  *
- * The configured timeout applies to the login and to each request. A request that was sent and has no response is {@code Indeterminate}. A failed
- * login and a missing permission are {@code Rejected}. Reads are linearizable, so they fail on a cluster without a quorum.
+ * The configured timeout applies to the login and to each request. A request that was sent and has no response is
+ * {@code Indeterminate}. A failed login and a missing permission are {@code Rejected}. Reads are linearizable, so they
+ * fail on a cluster without a quorum.
  */
 public final class EtcdStoreAdapter implements StoreAdapter {
 

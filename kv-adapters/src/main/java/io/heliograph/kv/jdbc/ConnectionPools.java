@@ -104,8 +104,9 @@ final class ConnectionPools implements AutoCloseable {
     }
 
     /**
-     * Hides the isolation level from Hikari, which would otherwise set it for the session: the configured level, or the invalid level -1
-     * forever if its first connection breaks while it reads the default. {@link Transaction} sets the level.
+     * Hides the isolation level from Hikari, which would otherwise set it for the session: the configured level, or the
+     * invalid level -1 forever if its first connection breaks while it reads the default. {@link Transaction} sets the
+     * level.
      */
     private static <T> T withoutIsolation(Class<T> type, Object target) {
         InvocationHandler handler = (proxy, method, arguments) -> {

@@ -11,9 +11,10 @@ import java.util.regex.Pattern;
 /** Differences between the databases: DDL, settings of transactions, and options of the drivers. */
 enum Dialect {
     /**
-     * {@code transaction_mode} must not be IMMEDIATE: if the database is locked, the driver fails to begin the transaction, but then
-     * treats the connection as if it had begun. {@link WriteSetWriter} starts with an update instead, which waits for the lock.
-     * Exclusive locking and a shared cache would make the store's own connections block each other.
+     * {@code transaction_mode} must not be IMMEDIATE: if the database is locked, the driver fails to begin the
+     * transaction, but then treats the connection as if it had begun. {@link WriteSetWriter} starts with an update
+     * instead, which waits for the lock. Exclusive locking and a shared cache would make the store's own connections
+     * block each other.
      */
     SQLITE(
             "jdbc:sqlite:",
@@ -41,7 +42,8 @@ enum Dialect {
 
     /**
      * The fence depends on the number of rows that each statement matched. Bulk and rewritten batches do not report it,
-     * {@code useAffectedRows} reports another number, and {@code transactionReplay} repeats statements without comparing it.
+     * {@code useAffectedRows} reports another number, and {@code transactionReplay} repeats statements without
+     * comparing it.
      */
     MARIADB(
             "jdbc:mariadb:",
@@ -64,8 +66,9 @@ enum Dialect {
         }
 
         /**
-         * The SQL mode replaces the server's, which may truncate values or turn empty ones into null. The last setting is in a
-         * MariaDB-only executable comment; MySQL ends an abandoned transaction only when it closes the connection.
+         * The SQL mode replaces the server's, which may truncate values or turn empty ones into null. The last setting
+         * is in a MariaDB-only executable comment; MySQL ends an abandoned transaction only when it closes the
+         * connection.
          */
         @Override
         List<String> beforeTransaction(JdbcSettings settings) {
@@ -122,8 +125,9 @@ enum Dialect {
     },
 
     /**
-     * Named prepared statements, {@code currentSchema} and {@code readOnly} are session state. The simple query mode loads a whole result
-     * into memory, and {@code autosave} begins with a savepoint, after which the isolation level cannot be set.
+     * Named prepared statements, {@code currentSchema} and {@code readOnly} are session state. The simple query mode
+     * loads a whole result into memory, and {@code autosave} begins with a savepoint, after which the isolation level
+     * cannot be set.
      */
     POSTGRESQL(
             "jdbc:postgresql:",
@@ -142,7 +146,9 @@ enum Dialect {
                     "socketFactory", DirectSocketFactory.class.getName());
         }
 
-        /** With {@code synchronous_commit = off}, a crash of the server would take the store back to an older master. */
+        /**
+         * With {@code synchronous_commit = off}, a crash of the server would take the store back to an older master.
+         */
         @Override
         List<String> beforeTransaction(JdbcSettings settings) {
             return List.of("set transaction isolation level read committed"
@@ -183,8 +189,8 @@ enum Dialect {
     private final Pattern ignoredOption;
 
     /**
-     * @param ignoredOptions names of the options that are removed from a URL, separated by {@code |}; the store needs the driver's default,
-     *     or the value in {@link #driverProperties}
+     * @param ignoredOptions names of the options that are removed from a URL, separated by {@code |}; the store needs
+     *     the driver's default, or the value in {@link #driverProperties}
      */
     Dialect(String scheme, String ignoredOptions) {
         this.scheme = scheme;

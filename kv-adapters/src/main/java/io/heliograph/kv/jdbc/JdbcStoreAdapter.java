@@ -187,7 +187,10 @@ public final class JdbcStoreAdapter implements StoreAdapter {
         return describe(failure);
     }
 
-    /** Describes the failure in one line. SQLite reports a full disk with several different errors. Reports a damaged file. */
+    /**
+     * Describes the failure in one line. SQLite reports a full disk with several different errors. Reports a damaged
+     * file.
+     */
     private String describe(SQLException failure) {
         if (settings.dialect() == Dialect.SQLITE && SqlFailure.isDamagedFile(failure) && !settings.isDiskFull()) {
             // an open connection would keep the file that the operator moves away

@@ -82,7 +82,9 @@ final class Schema {
                 : new SQLException(line + "; cannot create or alter it", ddlFailure);
     }
 
-    /** Returns the error if the table or a column is missing or not accessible, otherwise null. Throws transient errors. */
+    /**
+     * Returns the error if the table or a column is missing or not accessible, otherwise null. Throws transient errors.
+     */
     private @Nullable SQLException check(Connection connection) throws SQLException {
         SQLException failure = execute(
                 connection, "select store_key, store_value, last_updated, revision from " + table + " where 1 = 0");

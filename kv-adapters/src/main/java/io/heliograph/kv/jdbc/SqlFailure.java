@@ -32,12 +32,15 @@ final class SqlFailure {
      */
     private static final Set<String> REJECTING = Set.of("22", "23", "28", "42", "44", "45", "P0");
 
-    /** PostgreSQL: another client of a pooled session, or another node, has created the same statement, cursor, table or column. */
+    /**
+     * PostgreSQL: another client of a pooled session, or another node, has created the same statement, cursor, table or
+     * column.
+     */
     private static final Set<String> TRANSIENT_STATES = Set.of("42P05", "42P03", "42P07", "42701");
 
     /**
-     * MySQL and MariaDB report exhausted limits like syntax errors: ER_TOO_MANY_USER_CONNECTIONS, ER_USER_LIMIT_REACHED and
-     * ER_MAX_PREPARED_STMT_COUNT_REACHED.
+     * MySQL and MariaDB report exhausted limits like syntax errors: ER_TOO_MANY_USER_CONNECTIONS, ER_USER_LIMIT_REACHED
+     * and ER_MAX_PREPARED_STMT_COUNT_REACHED.
      */
     private static final Set<Integer> MARIADB_LIMITS = Set.of(1203, 1226, 1461);
 
@@ -125,8 +128,8 @@ final class SqlFailure {
     }
 
     /**
-     * Replaces a server's messages, which can quote rows, and keeps a driver's own. These have no error number, and an SQLSTATE of class 08
-     * (connection) or S1 (MariaDB's authentication plugins).
+     * Replaces a server's messages, which can quote rows, and keeps a driver's own. These have no error number, and an
+     * SQLSTATE of class 08 (connection) or S1 (MariaDB's authentication plugins).
      */
     private static String line(Throwable failure) {
         return ErrorMessages.oneLine(failure, cause -> {

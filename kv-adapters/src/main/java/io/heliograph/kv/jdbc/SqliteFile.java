@@ -35,7 +35,8 @@ public record SqliteFile(Path path) {
     }
 
     /**
-     * Renames the file and its journals. The first damaged file is never overwritten, because it may have the operator's tables. Close all connections first.
+     * Renames the file and its journals. The first damaged file is never overwritten, because it may have the
+     * operator's tables. Close all connections first.
      *
      * @return the new name of the database, which ends with {@code .damaged} or {@code .damaged-again}
      */

@@ -6,8 +6,9 @@ import java.sql.Statement;
 import java.util.List;
 
 /**
- * A transaction that brings its own isolation level and timeouts, and leaves none of them in the session. Every statement of the store
- * runs in one: behind a pooling proxy, the next transaction can get another session, and other clients get this one.
+ * A transaction that brings its own isolation level and timeouts, and leaves none of them in the session. Every
+ * statement of the store runs in one: behind a pooling proxy, the next transaction can get another session, and other
+ * clients get this one.
  */
 final class Transaction implements AutoCloseable {
 

@@ -17,8 +17,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one write set: compares it with the cluster's EndpointSlice, and replaces exactly the version that it has compared. A change of master
- * takes one request, because the last version is remembered. If that is out of date, the API server reports a conflict, and the object is read.
+ * Writes one write set: compares it with the cluster's EndpointSlice, and replaces exactly the version that it has
+ * compared. A change of master takes one request, because the last version is remembered. If that is out of date, the
+ * API server reports a conflict, and the object is read.
  *
  * @param knownSlices the last version of each EndpointSlice that this adapter has seen, by name
  * @param knownServices the names of the Services that were correct when this adapter last saw them

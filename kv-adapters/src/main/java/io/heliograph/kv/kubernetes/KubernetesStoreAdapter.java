@@ -35,18 +35,19 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Publishes each master as the Service {@code ALIAS-master}, which has no selector, and an EndpointSlice of the same name. It accepts only the write
- * sets of masters, with the five classic keys.
+ * Publishes each master as the Service {@code ALIAS-master}, which has no selector, and an EndpointSlice of the same
+ * name. It accepts only the write sets of masters, with the five classic keys.
  *
- * <p>The revision, the owner and the keys are annotations of the EndpointSlice, so that they change together with the address, under one {@code
- * resourceVersion}. A deletion empties the EndpointSlice, which is then the tombstone, and keeps the Service with its cluster IP. Reads return the
- * keys of the annotation; {@link #findServiceDrift} compares the endpoints and the Service. An object that Heliograph has not created is never
- * changed: its cluster is {@code Unpublishable}.
+ * <p>The revision, the owner and the keys are annotations of the EndpointSlice, so that they change together with the
+ * address, under one {@code resourceVersion}. A deletion empties the EndpointSlice, which is then the tombstone, and
+ * keeps the Service with its cluster IP. Reads return the keys of the annotation; {@link #findServiceDrift} compares
+ * the endpoints and the Service. An object that Heliograph has not created is never changed: its cluster is
+ * {@code Unpublishable}.
  *
  * <h2>Owner</h2>
  *
- * Kubernetes has no transactions. The owner of an existing EndpointSlice is checked atomically; before creating one, the adapter checks the owners of
- * the others.
+ * Kubernetes has no transactions. The owner of an existing EndpointSlice is checked atomically; before creating one,
+ * the adapter checks the owners of the others.
  *
  * <h2>Threads</h2>
  *
@@ -54,7 +55,8 @@ import java.util.stream.Collectors;
  *
  * <h2>Time and failures</h2>
  *
- * The configured timeout applies to each request. A status from 400 to 499 is {@code Rejected}, except for a conflict and for 429.
+ * The configured timeout applies to each request. A status from 400 to 499 is {@code Rejected}, except for a conflict
+ * and for 429.
  */
 public final class KubernetesStoreAdapter implements StoreAdapter {
 
@@ -248,7 +250,10 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
         return ownerOf(request("reading the owner", this::slices));
     }
 
-    /** The owners can differ after a new epoch, or an interrupted {@link #adopt}. A group with another name counts first, then the highest epoch. */
+    /**
+     * The owners can differ after a new epoch, or an interrupted {@link #adopt}. A group with another name counts
+     * first, then the highest epoch.
+     */
     private Optional<String> ownerOf(Collection<Slice> slices) {
         String ownName = owner.name();
         return slices.stream()

@@ -15,7 +15,10 @@ final class KubernetesWatch implements ResumingWatch.Stream {
     private final List<Watch> watches = new CopyOnWriteArrayList<>();
     private volatile boolean hasEnded;
 
-    /** @param listener gets each changed object, and whether it was deleted or has lost Heliograph's label; must not block */
+    /**
+     * @param listener gets each changed object, and whether it was deleted or has lost Heliograph's label; must not
+     *     block
+     */
     <T extends HasMetadata> void add(KubernetesApi api, Class<T> type, BiConsumer<T, Boolean> listener)
             throws KubernetesApi.Failure {
         watches.add(api.watch(type, new Watcher<>() {

@@ -24,8 +24,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds and reads the two objects of a cluster: a Service without a selector, and its EndpointSlice. Source: Kubernetes documentation,
- * "Services without selectors".
+ * Builds and reads the two objects of a cluster: a Service without a selector, and its EndpointSlice. Source:
+ * Kubernetes documentation, "Services without selectors".
  */
 record MasterObjects(KubernetesSettings settings) {
 
@@ -118,7 +118,10 @@ record MasterObjects(KubernetesSettings settings) {
 
     // ---- EndpointSlice
 
-    /** The EndpointSlice that {@link #read} would turn into this one. It has the master of the keys, unless it is to have no routes. */
+    /**
+     * The EndpointSlice that {@link #read} would turn into this one. It has the master of the keys, unless it is to
+     * have no routes.
+     */
     EndpointSlice build(Slice slice) {
         ObjectMeta metadata = metadata(slice.name());
         metadata.setResourceVersion(slice.version().isEmpty() ? null : slice.version());
@@ -169,7 +172,9 @@ record MasterObjects(KubernetesSettings settings) {
         return keys;
     }
 
-    /** An endpoint that is not ready, or has another port's name, is listed too, but differs from every correct route. */
+    /**
+     * An endpoint that is not ready, or has another port's name, is listed too, but differs from every correct route.
+     */
     private static List<String> routesOf(EndpointSlice object) {
         String service = orEmpty(object.getMetadata().getLabels()).get("kubernetes.io/service-name");
         List<String> routes = new ArrayList<>();
@@ -197,7 +202,10 @@ record MasterObjects(KubernetesSettings settings) {
         return service;
     }
 
-    /** Whether a Service has no selector, and has the configured port and the label by which it is listed. Its type and its other settings are the operator's. */
+    /**
+     * Whether a Service has no selector, and has the configured port and the label by which it is listed. Its type and
+     * its other settings are the operator's.
+     */
     boolean isCorrect(Service service) {
         return orEmpty(service.getSpec().getSelector()).isEmpty() && hasPort(service) && hasLabel(service);
     }

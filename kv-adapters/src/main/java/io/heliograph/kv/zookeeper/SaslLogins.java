@@ -11,8 +11,9 @@ import org.apache.zookeeper.server.auth.DigestLoginModule;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The SASL logins of the stores. ZooKeeper's client takes them only from the JVM's JAAS configuration, so this class replaces that at
- * its first use, with a section for each store. Sections from {@code -Djava.security.auth.login.config} stay available.
+ * The SASL logins of the stores. ZooKeeper's client takes them only from the JVM's JAAS configuration, so this class
+ * replaces that at its first use, with a section for each store. Sections from
+ * {@code -Djava.security.auth.login.config} stay available.
  */
 final class SaslLogins extends Configuration {
 

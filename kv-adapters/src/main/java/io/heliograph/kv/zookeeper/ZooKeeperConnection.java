@@ -79,8 +79,8 @@ final class ZooKeeperConnection implements AutoCloseable {
     }
 
     /**
-     * A server tells only the first request of a connection that it requires a login, and then closes the connection. After a rejected
-     * login, the client never connects again. In both cases, the next call starts a new client.
+     * A server tells only the first request of a connection that it requires a login, and then closes the connection.
+     * After a rejected login, the client never connects again. In both cases, the next call starts a new client.
      */
     private void checkLogin(CuratorFramework started, ZooKeeper client, Deadline deadline)
             throws EnsembleUnavailableException {
@@ -128,8 +128,8 @@ final class ZooKeeperConnection implements AutoCloseable {
     }
 
     /**
-     * Reports changed nodes at and below these paths, also after the session was replaced. A {@code CuratorCache} would keep all
-     * nodes there in memory, those of other applications, too.
+     * Reports changed nodes at and below these paths, also after the session was replaced. A {@code CuratorCache} would
+     * keep all nodes there in memory, those of other applications, too.
      *
      * @throws EnsembleUnavailableException if there is no connection, or the server is too old
      */

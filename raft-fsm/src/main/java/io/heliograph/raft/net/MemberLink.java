@@ -113,7 +113,8 @@ final class MemberLink {
     }
 
     /**
-     * Sends a request. Fails with {@link RequestFailedException} without a connection, or if the member responds with an error.
+     * Sends a request. Fails with {@link RequestFailedException} without a connection, or if the member responds with
+     * an error.
      *
      * @param timeout for the response, once connected; connecting has its own timeouts
      */

@@ -247,7 +247,10 @@ public final class Group implements AutoCloseable {
                 .orElseThrow();
     }
 
-    /** Returns the leader when all running nodes follow it, and have applied what it has committed. A leader needs only a majority. */
+    /**
+     * Returns the leader when all running nodes follow it, and have applied what it has committed. A leader needs only
+     * a majority.
+     */
     public String awaitSettled() {
         return await().pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(10))

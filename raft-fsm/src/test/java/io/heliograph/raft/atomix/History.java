@@ -570,8 +570,8 @@ final class History {
     }
 
     /**
-     * The state of a node is at least as new as its last contact. Its leader may respond up to two election timeouts late, and a repeated
-     * message travels for up to 200 ms, another timeout.
+     * The state of a node is at least as new as its last contact. Its leader may respond up to two election timeouts
+     * late, and a repeated message travels for up to 200 ms, another timeout.
      */
     private void checkContact(Node node) {
         long contact = time.now() - node.log.status().lastContact().toNanos();
@@ -647,7 +647,10 @@ final class History {
         }
     }
 
-    /** Whether the group has all configured nodes. Those that it has removed could otherwise be the majority that a new group needs. */
+    /**
+     * Whether the group has all configured nodes. Those that it has removed could otherwise be the majority that a new
+     * group needs.
+     */
     private boolean isWhole() {
         boolean[] isWhole = new boolean[1];
         leading(leader -> isWhole[0] = leader.members().stream()
@@ -670,9 +673,9 @@ final class History {
     }
 
     /**
-     * Whether the group can afford the loss of a disk: of the voters, a minority may have lost theirs. The leader must have committed
-     * an entry of its term. Before that, a member that is down may be the only one that can win an election, and need this one's
-     * vote because of a member list that was never committed.
+     * Whether the group can afford the loss of a disk: of the voters, a minority may have lost theirs. The leader must
+     * have committed an entry of its term. Before that, a member that is down may be the only one that can win an
+     * election, and need this one's vote because of a member list that was never committed.
      */
     private boolean isReplaceable(Node node) {
         List<MemberList> lists = new ArrayList<>();

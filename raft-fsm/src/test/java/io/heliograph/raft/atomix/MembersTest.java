@@ -338,7 +338,9 @@ class MembersTest {
         }
     }
 
-    /** Otherwise, a first node with a lost disk would create a second group, and acknowledge writes that are lost later. */
+    /**
+     * Otherwise, a first node with a lost disk would create a second group, and acknowledge writes that are lost later.
+     */
     @Test
     void when_an_empty_node_only_knows_itself_then_it_does_not_start() throws Exception {
         try (Group group = new Group(directory, "a", "b")) {

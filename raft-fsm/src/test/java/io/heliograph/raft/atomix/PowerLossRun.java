@@ -24,11 +24,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Runs a group on a recorded disk, then simulates a power loss at many moments. {@link PowerLossTest} starts this program in a
- * JVM whose file system is recorded. {@link DiskImage} describes what a power loss may leave.
+ * Runs a group on a recorded disk, then simulates a power loss at many moments. {@link PowerLossTest} starts this
+ * program in a JVM whose file system is recorded. {@link DiskImage} describes what a power loss may leave.
  *
- * <p>The simulation covers orders of events; this test covers the real files: every node must start from what is left, and every
- * acknowledged command must be on a majority. Some groups are started again.
+ * <p>The simulation covers orders of events; this test covers the real files: every node must start from what is left,
+ * and every acknowledged command must be on a majority. Some groups are started again.
  */
 final class PowerLossRun {
 

@@ -17,8 +17,9 @@ import org.junit.jupiter.api.Test;
 /**
  * After a power loss at any moment, every node starts, and no acknowledged command is lost.
  *
- * <p>{@code -Dpowerloss.cuts=20000} tries more moments, and {@code -Dpowerloss.restarts=100} restarts the group more often.
- * The seed is {@link Seeds#first}. Threads are real here, so the same seed does not give exactly the same history.
+ * <p>{@code -Dpowerloss.cuts=20000} tries more moments, and {@code -Dpowerloss.restarts=100} restarts the group more
+ * often. The seed is {@link Seeds#first}. Threads are real here, so the same seed does not give exactly the same
+ * history.
  */
 @Tag("raft")
 class PowerLossTest {

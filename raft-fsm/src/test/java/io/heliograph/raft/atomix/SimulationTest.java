@@ -23,7 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.io.TempDirFactory;
 import org.slf4j.LoggerFactory;
 
-/** Simulates the runs of a group that {@link Seeds} chooses; {@link History} describes one. A single history prints its events. */
+/**
+ * Simulates the runs of a group that {@link Seeds} chooses; {@link History} describes one. A single history prints its
+ * events.
+ */
 class SimulationTest {
 
     private static final List<String> LOGGERS = List.of("io.atomix", "io.heliograph.raft");

@@ -65,8 +65,9 @@ public final class ApiClient {
     }
 
     /**
-     * Keeps connections open from now on, which saves a TLS handshake for each request. Only for writes that are safe to repeat: the outcome
-     * of one is unknown if the node has just closed its connection. After the first response, several threads may send requests.
+     * Keeps connections open from now on, which saves a TLS handshake for each request. Only for writes that are safe
+     * to repeat: the outcome of one is unknown if the node has just closed its connection. After the first response,
+     * several threads may send requests.
      */
     public ApiClient reusingConnections() {
         http.reuseConnections();
@@ -250,7 +251,10 @@ public final class ApiClient {
         }
     }
 
-    /** Whether this is a 502, 503 or 504 that no node has written. The proxy may have passed the request on before it gave up. */
+    /**
+     * Whether this is a 502, 503 or 504 that no node has written. The proxy may have passed the request on before it
+     * gave up.
+     */
     private static boolean isProxyError(RawResponse raw) {
         try {
             return raw.status() >= 502
@@ -300,7 +304,9 @@ public final class ApiClient {
         throw failure;
     }
 
-    /** Several problems become a list. A {@code detail} that repeats them contributes only the text before the first. */
+    /**
+     * Several problems become a list. A {@code detail} that repeats them contributes only the text before the first.
+     */
     private static String message(String detail, List<String> problems) {
         if (problems.size() < 2) {
             return problems.stream()

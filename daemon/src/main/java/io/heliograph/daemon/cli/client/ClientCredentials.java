@@ -57,7 +57,10 @@ public record ClientCredentials(Optional<String> authorization, HttpsFiles files
         }
     }
 
-    /** Header value for HTTP basic authentication, from the variables of orchestrator-client; empty if they name no user. */
+    /**
+     * Header value for HTTP basic authentication, from the variables of orchestrator-client; empty if they name no
+     * user.
+     */
     public static Optional<String> ofOrchestrator(CliEnvironment environment) {
         String password = environment.variable("ORCHESTRATOR_AUTH_PASSWORD").orElse("");
         return environment

@@ -45,7 +45,10 @@ public final class Progress implements AutoCloseable {
         return thread;
     }
 
-    /** Prints a line that stays, also without a terminal. Prints each line once, and nothing after {@link #close}. Any thread. */
+    /**
+     * Prints a line that stays, also without a terminal. Prints each line once, and nothing after {@link #close}. Any
+     * thread.
+     */
     public synchronized void report(String line) {
         if (!isClosed && reported.add(line)) {
             err.println((seconds > 0 ? ERASE_LINE : "") + SafeText.line(line));

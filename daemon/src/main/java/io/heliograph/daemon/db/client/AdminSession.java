@@ -22,10 +22,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The admin user's connection to one MySQL or MariaDB server, and its lock. Logs each statement that changes the server.
+ * The admin user's connection to one MySQL or MariaDB server, and its lock. Logs each statement that changes the
+ * server.
  *
- * <p><b>Lock:</b> only the connection that holds the user-level lock {@value #LOCK} changes the server. A new leader kills the previous
- * leader's connection to take the lock.
+ * <p><b>Lock:</b> only the connection that holds the user-level lock {@value #LOCK} changes the server. A new leader
+ * kills the previous leader's connection to take the lock.
  *
  * <p><b>Threads:</b> one at a time; any thread may call {@link #last} and {@link #close}.
  */
@@ -40,8 +41,9 @@ final class AdminSession implements AutoCloseable {
     static final Duration STATEMENT_TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * The server's defaults must not apply: without autocommit, a query begins a transaction in which {@code read_only} cannot be set;
-     * {@code sql_mode} changes the syntax; and a statement would wait for a lock for up to a year after this node has stopped waiting.
+     * The server's defaults must not apply: without autocommit, a query begins a transaction in which {@code read_only}
+     * cannot be set; {@code sql_mode} changes the syntax; and a statement would wait for a lock for up to a year after
+     * this node has stopped waiting.
      */
     static final String SESSION_SETTINGS = "set session autocommit = 1, sql_mode = '', lock_wait_timeout = 10";
 
@@ -60,7 +62,10 @@ final class AdminSession implements AutoCloseable {
     /** The running or last operation. */
     private @Nullable Operation<?> operation;
 
-    /** Whether that operation is still wanted. Checked before each statement, because the previous one can have taken long. */
+    /**
+     * Whether that operation is still wanted. Checked before each statement, because the previous one can have taken
+     * long.
+     */
     private BooleanSupplier guard = () -> true;
 
     /** The statements of that operation with their outcomes, so that its retries do not repeat them in the log. */
@@ -88,7 +93,10 @@ final class AdminSession implements AutoCloseable {
         return session().run(sql, TIMEOUT);
     }
 
-    /** A locking connection is never replaced here: another leader may have changed the server since the last {@link #status}. */
+    /**
+     * A locking connection is never replaced here: another leader may have changed the server since the last
+     * {@link #status}.
+     */
     ServerSession session() throws ServerError, IOException {
         ServerSession open = session;
         if (open != null && open.isOpen()) {
@@ -108,7 +116,10 @@ final class AdminSession implements AutoCloseable {
         return open;
     }
 
-    /** Connects without taking {@value #LOCK}. A caller with a lock of its own uses this and {@link #refresh} instead of {@link #status}. */
+    /**
+     * Connects without taking {@value #LOCK}. A caller with a lock of its own uses this and {@link #refresh} instead of
+     * {@link #status}.
+     */
     ServerSession open() throws ServerError, IOException {
         ServerSession open = connect();
         session = open;
@@ -175,8 +186,8 @@ final class AdminSession implements AutoCloseable {
     /**
      * Queries the server's status, after connecting and taking the lock if necessary. Disconnects after a failure.
      *
-     * @throws IOException also once after the connection that held the lock was closed: the next leader may have taken the lock, and the
-     *     caller must confirm its leadership before it takes the lock back
+     * @throws IOException also once after the connection that held the lock was closed: the next leader may have taken
+     *     the lock, and the caller must confirm its leadership before it takes the lock back
      */
     ServerStatus status() throws ServerError, IOException {
         try {

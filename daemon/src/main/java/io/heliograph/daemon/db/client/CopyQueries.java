@@ -20,7 +20,10 @@ final class CopyQueries {
 
     private static final String NO_SUCH_TABLE_ERROR = "1146";
 
-    /** {@code pid} is 0 after a restart. The state stays "In Progress" from the end of the copy until that restart, and forever after a crash. */
+    /**
+     * {@code pid} is 0 after a restart. The state stays "In Progress" from the end of the copy until that restart, and
+     * forever after a crash.
+     */
     private static final String LAST_CLONE =
             """
             select unix_timestamp(begin_time) as id, pid as pid, state as state, error_no as error,
@@ -103,7 +106,9 @@ final class CopyQueries {
                         admin.last().isSuperReadOnly());
     }
 
-    /** By host, whether each account of a user may clone from this server; empty if this node's user may not see that. */
+    /**
+     * By host, whether each account of a user may clone from this server; empty if this node's user may not see that.
+     */
     static Map<String, Boolean> donorAccounts(AdminSession admin, String user) throws ServerError, IOException {
         Map<String, Boolean> accounts = new TreeMap<>();
         try {

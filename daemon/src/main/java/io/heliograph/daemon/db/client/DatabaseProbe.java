@@ -42,10 +42,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Probes the servers of one type of database, over one persistent connection each. A server that hangs does not delay the others.
+ * Probes the servers of one type of database, over one persistent connection each. A server that hangs does not delay
+ * the others.
  *
- * <p>Threads: any; no method blocks. Futures can complete on the one event loop that serves all connections, which callbacks must not
- * block. DNS lookups have their own threads, with a separate pool for host names that the servers report.
+ * <p>Threads: any; no method blocks. Futures can complete on the one event loop that serves all connections, which
+ * callbacks must not block. DNS lookups have their own threads, with a separate pool for host names that the servers
+ * report.
  */
 public final class DatabaseProbe implements AutoCloseable {
 
@@ -63,7 +65,10 @@ public final class DatabaseProbe implements AutoCloseable {
             select left(host, char_length(host) - locate(':', reverse(host))) as client
             from information_schema.processlist where command like 'Binlog Dump%'""";
 
-    /** Each query needs different privileges, and may fail. A {@code client} row has only the replica's host, not its port. */
+    /**
+     * Each query needs different privileges, and may fail. A {@code client} row has only the replica's host, not its
+     * port.
+     */
     private static final List<String> MYSQL_REPLICAS = List.of(
             "show /*M! slave hosts */ /*!80022 replicas */",
             """
@@ -82,7 +87,10 @@ public final class DatabaseProbe implements AutoCloseable {
 
     private static final int MAX_ALIASES = 50;
 
-    /** Name of the temporary replication channel that tests whether a server can connect to another one. It applies nothing. */
+    /**
+     * Name of the temporary replication channel that tests whether a server can connect to another one. It applies
+     * nothing.
+     */
     static final String TEST_CHANNEL = "heliograph";
 
     /** A master whose GTID set is unchanged for this long is checked for blocked writes. */
@@ -92,8 +100,8 @@ public final class DatabaseProbe implements AutoCloseable {
      * The replicas that are connected to a server, as far as the user's privileges show them.
      *
      * @param count 0 if there are none, or if the privileges are missing
-     * @param addresses unvalidated guesses of the form {@code host:port}: a replica can report a wrong host or none, and its connection
-     *     does not reveal its listening port
+     * @param addresses unvalidated guesses of the form {@code host:port}: a replica can report a wrong host or none,
+     *     and its connection does not reveal its listening port
      */
     public record Replicas(int count, List<String> addresses) {}
 
@@ -128,14 +136,18 @@ public final class DatabaseProbe implements AutoCloseable {
     private volatile Predicate<HostPort> isManaged = server -> false;
     private volatile Consumer<HostPort> connectionLost = server -> {};
 
-    /** A master that has had this GTID set since {@code checkedNanos}, when it was first seen or its process list was last checked. */
+    /**
+     * A master that has had this GTID set since {@code checkedNanos}, when it was first seen or its process list was
+     * last checked.
+     */
     private record Idle(GtidSet position, long checkedNanos, @Nullable BlockedWrites blockedWrites) {}
 
     private final Map<HostPort, Idle> idle = new ConcurrentHashMap<>();
 
     /**
-     * The binary log filters of each server's last inspected process, by its run id. Only a restart changes them. A probe
-     * does not query them: on MariaDB, the privilege also reveals all data, and the statement waits while commits hang.
+     * The binary log filters of each server's last inspected process, by its run id. Only a restart changes them. A
+     * probe does not query them: on MariaDB, the privilege also reveals all data, and the statement waits while commits
+     * hang.
      */
     private final Map<HostPort, Map<String, Map<String, String>>> binlogFilters = new ConcurrentHashMap<>();
 
@@ -145,7 +157,10 @@ public final class DatabaseProbe implements AutoCloseable {
     /** Last known address of each host that this node connects to. */
     private final Map<String, InetAddress> addresses = new ConcurrentHashMap<>();
 
-    /** Resolves the host names that replicas use for one server, one at a time, so that a hostile server delays only its own cluster. */
+    /**
+     * Resolves the host names that replicas use for one server, one at a time, so that a hostile server delays only its
+     * own cluster.
+     */
     private final class Aliases {
         private record Alias(@Nullable InetAddress address, long nanos) {}
 
@@ -200,10 +215,10 @@ public final class DatabaseProbe implements AutoCloseable {
     /**
      * Probes a server over a persistent connection, which serves one probe at a time.
      *
-     * @param maxAge reconnects if the connection is older, because a server that accepts no new connections can still respond on an old
-     *     one. A master's replication status is queried at most ten times in this period
-     * @return fails with {@link ServerError} if the server responds with an error; with {@link UnknownHostException} or {@link
-     *     CancellationException} if this node could not probe it; with any other exception if it is unreachable
+     * @param maxAge reconnects if the connection is older, because a server that accepts no new connections can still
+     *     respond on an old one. A master's replication status is queried at most ten times in this period
+     * @return fails with {@link ServerError} if the server responds with an error; with {@link UnknownHostException} or
+     *     {@link CancellationException} if this node could not probe it; with any other exception if it is unreachable
      */
     public CompletableFuture<ServerStatus> probe(HostPort server, Duration maxAge) {
         Opened opened = open(server, maxAge);
@@ -232,7 +247,10 @@ public final class DatabaseProbe implements AutoCloseable {
         });
     }
 
-    /** Keeps the old connection if the server is full: a client would take its place, and the server could no longer be monitored. */
+    /**
+     * Keeps the old connection if the server is full: a client would take its place, and the server could no longer be
+     * monitored.
+     */
     private CompletableFuture<SqlConnection> replace(HostPort server, @Nullable Opened old) {
         CompletableFuture<SqlConnection> next = connect(server, logins);
         next.thenCompose(connection -> connection.lost).thenRun(() -> connectionLost.accept(server));
@@ -268,7 +286,10 @@ public final class DatabaseProbe implements AutoCloseable {
         }
     }
 
-    /** Opens the connection for the next probes of a full server. Without them, a replaced master would not be fenced. Blocks. */
+    /**
+     * Opens the connection for the next probes of a full server. Without them, a replaced master would not be fenced.
+     * Blocks.
+     */
     private boolean admitProbe(HostPort server, Headroom headroom) throws ServerError, IOException {
         DatabaseLogin login = logins.at(server);
         if (login == null) {
@@ -348,7 +369,9 @@ public final class DatabaseProbe implements AutoCloseable {
         return failure instanceof ConnectException && !(failure instanceof ConnectTimeoutException);
     }
 
-    /** Calls the listener, on an I/O thread, when a server closes the persistent connection: an early sign of a crash. */
+    /**
+     * Calls the listener, on an I/O thread, when a server closes the persistent connection: an early sign of a crash.
+     */
     public void onConnectionLost(Consumer<HostPort> listener) {
         connectionLost = listener;
     }
@@ -394,14 +417,20 @@ public final class DatabaseProbe implements AutoCloseable {
         return rows.stream().flatMap(row -> Stream.ofNullable(row.get(column)));
     }
 
-    /** Opens a separate connection to a MySQL or MariaDB server, with the admin or the monitoring login. Fails like {@link #probe}. */
+    /**
+     * Opens a separate connection to a MySQL or MariaDB server, with the admin or the monitoring login. Fails like
+     * {@link #probe}.
+     */
     CompletableFuture<ServerSession> openSession(HostPort server, boolean isAdmin) {
         return connect(server, isAdmin ? adminLogins : logins)
                 .orTimeout(2 * timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .thenApply(ServerSession::new);
     }
 
-    /** Adds the blocked writes of a master. To keep probes cheap, the process list is queried only while the master is idle, or commits wait for ACKs. */
+    /**
+     * Adds the blocked writes of a master. To keep probes cheap, the process list is queried only while the master is
+     * idle, or commits wait for ACKs.
+     */
     private CompletableFuture<ServerStatus> addBlockedWrites(
             HostPort server, SqlConnection connection, ServerStatus status) {
         long now = System.nanoTime();
@@ -442,7 +471,10 @@ public final class DatabaseProbe implements AutoCloseable {
         return response;
     }
 
-    /** Whether a server and a host name resolve to the same IP address. Uses cached addresses, and refreshes them in the background. */
+    /**
+     * Whether a server and a host name resolve to the same IP address. Uses cached addresses, and refreshes them in the
+     * background.
+     */
     public boolean isSameHost(HostPort server, String name) {
         if (server.host().equalsIgnoreCase(name)) {
             return true;

@@ -17,11 +17,16 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Stops the writes of a server: makes it read-only, finds the clients that still commit, and kills them. Not thread-safe. */
+/**
+ * Stops the writes of a server: makes it read-only, finds the clients that still commit, and kills them. Not
+ * thread-safe.
+ */
 final class Fencing {
 
     private static final Logger LOG = LoggerFactory.getLogger(Fencing.class);
-    /** After this time, a pending {@code set global read_only} has taken its lock, so that new writes queue behind it. */
+    /**
+     * After this time, a pending {@code set global read_only} has taken its lock, so that new writes queue behind it.
+     */
     private static final Duration READ_ONLY_LOCK_DELAY = Duration.ofMillis(200);
 
     /** Maximum number of client connections per query of the process list. */
@@ -30,13 +35,18 @@ final class Fencing {
     /** Number of {@code kill} statements per round trip. */
     private static final int KILL_BATCH = 100;
 
-    /** Matches a client that waits for a semi-sync ACK. With group commit, one client waits on behalf of its whole group. */
+    /**
+     * Matches a client that waits for a semi-sync ACK. With group commit, one client waits on behalf of its whole
+     * group.
+     */
     private static final String WAITS_FOR_ACK = "state like 'Waiting for semi-sync%'";
 
     private static final String IS_COMMITTING = "user <> 'system user' and (" + WAITS_FOR_ACK
             + " or state in ('Commit', 'waiting for handler commit', 'Waiting for prior transaction to commit'))";
 
-    /** A busy application writes again within this time of being disconnected. The periodic probes find a slower one. */
+    /**
+     * A busy application writes again within this time of being disconnected. The periodic probes find a slower one.
+     */
     private static final Duration RECONNECT_TIME = Duration.ofMillis(250);
 
     private static final Duration DISCONNECT_INTERVAL = Duration.ofMillis(50);
@@ -56,7 +66,10 @@ final class Fencing {
         return "set global " + admin.flavor().readOnlyVariable() + " = 1";
     }
 
-    /** Makes the master read-only. Fails if a running statement delays that for a second, because other writes queue meanwhile. */
+    /**
+     * Makes the master read-only. Fails if a running statement delays that for a second, because other writes queue
+     * meanwhile.
+     */
     void demote() throws ServerError, IOException {
         admin.checkGuard();
         ServerSession locked = admin.session();
@@ -73,7 +86,10 @@ final class Fencing {
         committingClient(commits);
     }
 
-    /** Describes what blocks {@link #demote}: the connection with the longest-running statement, or a table that an idle one has locked. */
+    /**
+     * Describes what blocks {@link #demote}: the connection with the longest-running statement, or a table that an idle
+     * one has locked.
+     */
     private String demotionBlocker() {
         try {
             return Stream.concat(
@@ -113,7 +129,10 @@ final class Fencing {
                                 + " where command = 'Query' and state like 'Commit%' and user <> 'system user'");
     }
 
-    /** A client that commits despite {@code read_only}; empty if none was seen. A commit seen by two consecutive calls was not rejected. */
+    /**
+     * A client that commits despite {@code read_only}; empty if none was seen. A commit seen by two consecutive calls
+     * was not rejected.
+     */
     private String committingClient(CompletableFuture<List<Map<String, String>>> commits)
             throws ServerError, IOException {
         Set<String> before = committing;
@@ -124,9 +143,9 @@ final class Fencing {
     }
 
     /**
-     * Makes a former master read-only, and kills its client connections. Commits that wait for a semi-sync ACK block {@code read_only}, so
-     * their clients are killed once no new write can start. Semi-sync stays on until then: turning it off would report these commits as
-     * successful, although no replica has them.
+     * Makes a former master read-only, and kills its client connections. Commits that wait for a semi-sync ACK block
+     * {@code read_only}, so their clients are killed once no new write can start. Semi-sync stays on until then:
+     * turning it off would report these commits as successful, although no replica has them.
      */
     void fence() throws ServerError, IOException {
         makeReadOnlyAndKillClients();
@@ -185,7 +204,9 @@ final class Fencing {
         } while (System.nanoTime() < end && !admin.refresh().position().equals(before));
     }
 
-    /** After a failed fence, the server may still be writable, and only semi-sync keeps it from acknowledging commits. */
+    /**
+     * After a failed fence, the server may still be writable, and only semi-sync keeps it from acknowledging commits.
+     */
     private void restoreSemiSync(String sql) {
         try (ServerSession other = admin.connect()) {
             other.run(sql, STATEMENT_TIMEOUT);
@@ -194,7 +215,10 @@ final class Fencing {
         }
     }
 
-    /** Kills clients until none is committing. MySQL disconnects them at once, but keeps their threads until semi-sync is off. */
+    /**
+     * Kills clients until none is committing. MySQL disconnects them at once, but keeps their threads until semi-sync
+     * is off.
+     */
     void killCommittingClients(ServerSession via) throws ServerError, IOException {
         long end = System.nanoTime() + STATEMENT_TIMEOUT.toNanos();
         String waiting = "select id from information_schema.processlist where " + IS_COMMITTING
@@ -207,7 +231,10 @@ final class Fencing {
         }
     }
 
-    /** As {@link #killClients}, for a read-only server: a client that stays connected cannot write, and must not keep it from rejoining. */
+    /**
+     * As {@link #killClients}, for a read-only server: a client that stays connected cannot write, and must not keep it
+     * from rejoining.
+     */
     boolean disconnectClients(Duration time) throws ServerError, IOException {
         try {
             return killClients(admin.session(), time);
@@ -218,8 +245,8 @@ final class Fencing {
     }
 
     /**
-     * Kills all client connections, except those that replicate or clone. The leader of a group commit is killed last; otherwise MariaDB reports success to the rest of the
-     * group.
+     * Kills all client connections, except those that replicate or clone. The leader of a group commit is killed last;
+     * otherwise MariaDB reports success to the rest of the group.
      * @return false if the time ran out first
      * @throws ServerError if it may not kill a client, after it has killed the others
      */

@@ -22,12 +22,14 @@ import org.slf4j.LoggerFactory;
 /**
  * Lets this node or a replica log in to a MySQL or MariaDB server that has reached {@code max_connections}.
  *
- * <p>The server reserves one connection for {@code CONNECTION_ADMIN}, but every client occupies it during its handshake, operations need
- * several, and replicas cannot use it. So each node keeps one idle admin connection. After a login has been refused, that connection raises
- * {@code max_connections} until the login has been repeated. Meanwhile, a <em>gate</em> in {@code init_connect} holds the other users to the
- * old limit. The kept connection runs no operation, and never takes the lock of {@link AdminSession}.
+ * <p>The server reserves one connection for {@code CONNECTION_ADMIN}, but every client occupies it during its
+ * handshake, operations need several, and replicas cannot use it. So each node keeps one idle admin connection. After a
+ * login has been refused, that connection raises {@code max_connections} until the login has been repeated. Meanwhile,
+ * a <em>gate</em> in {@code init_connect} holds the other users to the old limit. The kept connection runs no
+ * operation, and never takes the lock of {@link AdminSession}.
  *
- * <p><b>Failures:</b> if the node dies meanwhile, the gate expires. It records the old limit, which any node's {@link #maintain} restores.
+ * <p><b>Failures:</b> if the node dies meanwhile, the gate expires. It records the old limit, which any node's
+ * {@link #maintain} restores.
  *
  * <p><b>Threads:</b> any. Only {@link #observe} and {@link #close} do not block.
  */
@@ -46,8 +48,8 @@ final class Headroom {
     private static final String KEEP_OPEN = "set session wait_timeout = 3600";
 
     /**
-     * Fails with error 1242, which ends the connection. Users with {@code CONNECTION_ADMIN} skip {@code init_connect} (MySQL manual, "Server
-     * System Variables").
+     * Fails with error 1242, which ends the connection. Users with {@code CONNECTION_ADMIN} skip {@code init_connect}
+     * (MySQL manual, "Server System Variables").
      */
     private static final String GATE =
             "set @heliograph_max_connections = (select %1$d union all select 0 from %2$s where variable_name = 'Threads_connected'"
@@ -106,7 +108,10 @@ final class Headroom {
         return true;
     }
 
-    /** Opens the kept connection or keeps it alive, and undoes what a dead node has left. Returns whether one is kept; never throws. */
+    /**
+     * Opens the kept connection or keeps it alive, and undoes what a dead node has left. Returns whether one is kept;
+     * never throws.
+     */
     synchronized boolean maintain() {
         try {
             ServerSession open = keep();

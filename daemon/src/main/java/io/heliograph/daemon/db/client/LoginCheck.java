@@ -12,9 +12,11 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * Whether one of a node's users can log in to a MySQL or MariaDB server, and which privileges it lacks. The nodes exchange it as JSON.
+ * Whether one of a node's users can log in to a MySQL or MariaDB server, and which privileges it lacks. The nodes
+ * exchange it as JSON.
  *
- * @param host the host part of the account that the server chose; after a denial, the node's address as the server sees it
+ * @param host the host part of the account that the server chose; after a denial, the node's address as the server sees
+ *     it
  * @param needsSemiSyncPlugins see {@link Flavor#needsSemiSyncPlugins}
  * @param denial why the server has rejected the user or its password; empty after a login
  * @param missing the required privileges that the account lacks; after a denial, all that a new account needs

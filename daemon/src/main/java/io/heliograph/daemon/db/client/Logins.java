@@ -3,7 +3,10 @@ package io.heliograph.daemon.db.client;
 import io.heliograph.net.HostPort;
 import org.jspecify.annotations.Nullable;
 
-/** Supplies the credentials for a server. Only approved servers get any, because a rogue server could relay the login to another one. */
+/**
+ * Supplies the credentials for a server. Only approved servers get any, because a rogue server could relay the login to
+ * another one.
+ */
 @FunctionalInterface
 public interface Logins {
 

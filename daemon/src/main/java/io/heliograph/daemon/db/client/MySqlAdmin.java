@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs {@link Operation}s on one MySQL or MariaDB server, while it holds that server's lock. The changes of replication are here; {@code
- * Fencing} and {@code ScheduledEvents} have the others, and {@code AdminSession} has the lock.
+ * Runs {@link Operation}s on one MySQL or MariaDB server, while it holds that server's lock. The changes of replication
+ * are here; {@code Fencing} and {@code ScheduledEvents} have the others, and {@code AdminSession} has the lock.
  *
  * <p><b>Threads:</b> methods are synchronized and block, except {@link #last} and {@link #close}.
  */
@@ -58,8 +58,8 @@ public final class MySqlAdmin implements AutoCloseable {
     /**
      * Queries the server's status, after connecting and taking the lock if necessary. Disconnects after a failure.
      *
-     * @throws IOException also once after the connection that held the lock was closed: the next leader may have taken the lock, and the
-     *     caller must confirm its leadership before it takes the lock back
+     * @throws IOException also once after the connection that held the lock was closed: the next leader may have taken
+     *     the lock, and the caller must confirm its leadership before it takes the lock back
      */
     public synchronized ServerStatus status() throws ServerError, IOException {
         return admin.status();
@@ -77,8 +77,8 @@ public final class MySqlAdmin implements AutoCloseable {
     }
 
     /**
-     * Runs an operation on the connection of the last {@link #status}, and relies on that status. Never reconnects. If a statement is
-     * denied, the error ends with the {@code grant} that is missing.
+     * Runs an operation on the connection of the last {@link #status}, and relies on that status. Never reconnects. If
+     * a statement is denied, the error ends with the {@code grant} that is missing.
      *
      * @param isWanted checked before each statement
      * @param lastStatus the last status of another server, for {@link Operation.Repoint}; must not block
@@ -151,8 +151,9 @@ public final class MySqlAdmin implements AutoCloseable {
     }
 
     /**
-     * Stops both threads. MySQL's multi-threaded applier first waits a minute for the rest of a partial transaction (MySQL manual, "STOP
-     * REPLICA Statement"). Once every complete transaction is applied, killing the applier rolls the partial one back at once.
+     * Stops both threads. MySQL's multi-threaded applier first waits a minute for the rest of a partial transaction
+     * (MySQL manual, "STOP REPLICA Statement"). Once every complete transaction is applied, killing the applier rolls
+     * the partial one back at once.
      */
     static void stopReplication(AdminSession admin) throws ServerError, IOException {
         String sql = admin.flavor().replication("stop", "", "");
@@ -201,7 +202,10 @@ public final class MySqlAdmin implements AutoCloseable {
         }
     }
 
-    /** Stops only the receiver thread: MariaDB discards its relay log when replication restarts after both threads were stopped. */
+    /**
+     * Stops only the receiver thread: MariaDB discards its relay log when replication restarts after both threads were
+     * stopped.
+     */
     private void stopReceiver(boolean keepsAcks) throws ServerError, IOException {
         if (admin.last().maySendAcks()) {
             admin.flavor().shortenReceiverStop().ifPresent(admin.session()::post);
@@ -213,8 +217,8 @@ public final class MySqlAdmin implements AutoCloseable {
     }
 
     /**
-     * Removes the replication source, enables semi-sync as a master, and makes the server writable. {@code docs/design/failover.md} lists
-     * the variables that this sets.
+     * Removes the replication source, enables semi-sync as a master, and makes the server writable.
+     * {@code docs/design/failover.md} lists the variables that this sets.
      *
      * @param requiredAcks the number of ACKs that a commit needs; 0 for asynchronous replication
      */
@@ -306,8 +310,8 @@ public final class MySqlAdmin implements AutoCloseable {
     }
 
     /**
-     * Whether replication runs as requested. Such a receiver must not be restarted: if it stops between receiving a transaction and sending
-     * the ACK, MariaDB keeps that commit waiting even after the receiver has reconnected.
+     * Whether replication runs as requested. Such a receiver must not be restarted: if it stops between receiving a
+     * transaction and sending the ACK, MariaDB keeps that commit waiting even after the receiver has reconnected.
      */
     private static boolean isRunning(ServerStatus replica, Operation.Repoint repoint) {
         return replica.isReplicating()

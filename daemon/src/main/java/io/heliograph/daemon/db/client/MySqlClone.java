@@ -20,12 +20,13 @@ import org.slf4j.LoggerFactory;
 /**
  * One run of {@code CLONE INSTANCE} into a server (MySQL manual, "Cloning Remote Data").
  *
- * <p><b>Lock:</b> its connection holds the user-level lock {@value #LOCK}, which a new leader leaves alone. The server continues a clone whose client
- * is gone, and keeps the lock until it ends.
+ * <p><b>Lock:</b> its connection holds the user-level lock {@value #LOCK}, which a new leader leaves alone. The server
+ * continues a clone whose client is gone, and keeps the lock until it ends.
  *
- * <p><b>Settings:</b> a clone needs {@code super_read_only} off. For as long as that may be so, {@code clone_valid_donor_list} is set, so that any leader
- * can undo the changes. Only {@code super_read_only = ON} is persisted, and stays so: the events that come with a master's data must not run. A
- * server with {@code --no-defaults} or {@code persisted_globals_load = OFF} ignores that, and needs the setting among its options.
+ * <p><b>Settings:</b> a clone needs {@code super_read_only} off. For as long as that may be so,
+ * {@code clone_valid_donor_list} is set, so that any leader can undo the changes. Only {@code super_read_only = ON} is
+ * persisted, and stays so: the events that come with a master's data must not run. A server with {@code --no-defaults}
+ * or {@code persisted_globals_load = OFF} ignores that, and needs the setting among its options.
  *
  * <p><b>Threads:</b> {@link #run} blocks, possibly for hours; any thread may call {@link #close}.
  */
@@ -35,10 +36,15 @@ public final class MySqlClone implements AutoCloseable {
 
     static final String LOCK = "heliograph-clone";
 
-    /** An entry of the donor list. It must outlast this node, but not the server's process, and MySQL has no global user variables. */
+    /**
+     * An entry of the donor list. It must outlast this node, but not the server's process, and MySQL has no global user
+     * variables.
+     */
     private static final String SCHEDULER_WAS_ON = "event-scheduler-was-on.invalid:1";
 
-    /** After this time, the server takes the lock from a node that is frozen or cut off, unless the clone is running. */
+    /**
+     * After this time, the server takes the lock from a node that is frozen or cut off, unless the clone is running.
+     */
     private static final int IDLE_TIMEOUT_SECONDS = 30;
 
     private static final Duration CONNECTION_CHECK_INTERVAL = Duration.ofSeconds(10);
@@ -65,12 +71,14 @@ public final class MySqlClone implements AutoCloseable {
     }
 
     /**
-     * Erases the recipient, and copies the donor into it, unless the recipient is writable or differs from the arguments. Call it once. After {@link
-     * CopyResult.Kind#UNKNOWN}, the clone may be running, and only {@code Operation.StopClone} or a restart restores the settings.
+     * Erases the recipient, and copies the donor into it, unless the recipient is writable or differs from the
+     * arguments. Call it once. After {@link CopyResult.Kind#UNKNOWN}, the clone may be running, and only
+     * {@code Operation.StopClone} or a restart restores the settings.
      *
      * @param runId the {@link ServerStatus#runId} that the recipient must have
      * @param gtids every transaction that it may have
-     * @param mayErase asked with the lock, before the first change and again before the last comparison; may block for a few seconds
+     * @param mayErase asked with the lock, before the first change and again before the last comparison; may block for
+     *     a few seconds
      */
     public CopyResult run(String runId, GtidSet gtids, BooleanSupplier mayErase) {
         try {
@@ -269,7 +277,9 @@ public final class MySqlClone implements AutoCloseable {
                 .getOrDefault("owner", "");
     }
 
-    /** Closes the connection, so that {@link #run} returns. The server continues a clone that has begun. Does not block. */
+    /**
+     * Closes the connection, so that {@link #run} returns. The server continues a clone that has begun. Does not block.
+     */
     @Override
     public void close() {
         admin.close();

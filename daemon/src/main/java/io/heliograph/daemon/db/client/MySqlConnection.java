@@ -23,9 +23,9 @@ import javax.crypto.Cipher;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol of MySQL and MariaDB: login, and queries with text results (MySQL Internals, "Connection Phase" and "Command
- * Phase"). Never sends a file or an unencrypted password, whatever the server requests. No error message of the server leaves this class
- * ({@link ServerText}).
+ * The protocol of MySQL and MariaDB: login, and queries with text results (MySQL Internals, "Connection Phase" and
+ * "Command Phase"). Never sends a file or an unencrypted password, whatever the server requests. No error message of
+ * the server leaves this class ({@link ServerText}).
  */
 final class MySqlConnection extends SqlConnection {
 
@@ -57,7 +57,10 @@ final class MySqlConnection extends SqlConnection {
     private static final String NATIVE = "mysql_native_password";
     private static final String SHA2 = "caching_sha2_password";
 
-    /** Prefixes of the columns {@code Error} and {@code Errno} in the replication status. The applier's include those of its workers. */
+    /**
+     * Prefixes of the columns {@code Error} and {@code Errno} in the replication status. The applier's include those of
+     * its workers.
+     */
     private static final List<String> REPLICATION_ERRORS = List.of("Last_", "Last_IO_", "Last_SQL_");
 
     private static final Pattern CONNECTING = Pattern.compile("[Ee]rror (re)?connecting to ");

@@ -27,14 +27,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queries and tests of the preflight checks and of {@code heliograph doctor}, on one MySQL or MariaDB server. It uses the admin login,
- * takes no lock, and changes no role. The other methods rely on the last {@link #status}.
+ * The queries and tests of the preflight checks and of {@code heliograph doctor}, on one MySQL or MariaDB server. It
+ * uses the admin login, takes no lock, and changes no role. The other methods rely on the last {@link #status}.
  *
  * <p><b>Threads:</b> methods are synchronized and block, except {@link #last} and {@link #close}.
  */
 public final class MySqlInspector implements AutoCloseable {
 
-    /** {@code information_schema.user_privileges} omits roles. Bit 33 of {@code access} is {@code READ_ONLY ADMIN} (MariaDB, {@code sql/privilege.h}). */
+    /**
+     * {@code information_schema.user_privileges} omits roles. Bit 33 of {@code access} is {@code READ_ONLY ADMIN}
+     * (MariaDB, {@code sql/privilege.h}).
+     */
     private static final String PRIVILEGED_USERS =
             """
             with recursive holder (name) as (
@@ -46,8 +49,10 @@ public final class MySqlInspector implements AutoCloseable {
     /** Spares short connections, such as an operator's single statement. */
     private static final String GRACE_SLEEP = "do sleep(0.5)";
 
-    /** The process list names no account, so all accounts of one user name count as one. A client on the Unix socket has no port. MariaDB's installer lets
-     * everyone write to the schema {@code test}. */
+    /**
+     * The process list names no account, so all accounts of one user name count as one. A client on the Unix socket has
+     * no port. MariaDB's installer lets everyone write to the schema {@code test}.
+     */
     private static final String WRITERS =
             """
             with recursive writer (name) as (
@@ -81,8 +86,9 @@ public final class MySqlInspector implements AutoCloseable {
     }
 
     /**
-     * As {@link #status}, and also reads the filters of the binary log. They stay {@link Filters#isBinaryLogKnown unknown}
-     * if that fails. Not for a failover, because it can take three seconds longer while commits hang.
+     * As {@link #status}, and also reads the filters of the binary log. They stay
+     * {@link Filters#isBinaryLogKnown unknown} if that fails. Not for a failover, because it can take three seconds
+     * longer while commits hang.
      */
     public synchronized ServerStatus statusWithBinlogFilters() throws ServerError, IOException {
         ServerStatus status = admin.status();
@@ -119,7 +125,10 @@ public final class MySqlInspector implements AutoCloseable {
         return admin.missingPrivileges(isFailover);
     }
 
-    /** What a rebuild must know about this server. Needs no earlier {@link #status}. Without a replication user, it lacks nothing as a donor. */
+    /**
+     * What a rebuild must know about this server. Needs no earlier {@link #status}. Without a replication user, it
+     * lacks nothing as a donor.
+     */
     public synchronized CopyFacts copyFacts() throws ServerError, IOException {
         return CopyQueries.read(admin, replication.get());
     }
@@ -134,7 +143,10 @@ public final class MySqlInspector implements AutoCloseable {
         return CatalogQueries.tables(admin, CatalogQueries.FULL_SCAN);
     }
 
-    /** By host, whether each account of a user may clone from this MySQL server; empty if it has none, or if this node's user may not see them. */
+    /**
+     * By host, whether each account of a user may clone from this MySQL server; empty if it has none, or if this node's
+     * user may not see them.
+     */
     public synchronized Map<String, Boolean> donorAccounts(String user) throws ServerError, IOException {
         return CopyQueries.donorAccounts(admin, user);
     }
@@ -144,12 +156,18 @@ public final class MySqlInspector implements AutoCloseable {
         return Privileges.runsEvents(admin.session());
     }
 
-    /** The events that the operator has disabled, as {@code schema.name}. Only a master knows them: a replica disables every event. */
+    /**
+     * The events that the operator has disabled, as {@code schema.name}. Only a master knows them: a replica disables
+     * every event.
+     */
     public synchronized Set<String> disabledEvents() throws ServerError, IOException {
         return events("DISABLED");
     }
 
-    /** The events that the scheduler runs if it is on, as {@code schema.name}; empty without the {@code EVENT} privilege. */
+    /**
+     * The events that the scheduler runs if it is on, as {@code schema.name}; empty without the {@code EVENT}
+     * privilege.
+     */
     public synchronized Set<String> enabledEvents() throws ServerError, IOException {
         return events("ENABLED");
     }
@@ -163,12 +181,18 @@ public final class MySqlInspector implements AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
-    /** The transactions that it has executed, but no longer has in its binary log. On MariaDB, this can time out while commits hang. */
+    /**
+     * The transactions that it has executed, but no longer has in its binary log. On MariaDB, this can time out while
+     * commits hang.
+     */
     public synchronized GtidSet purged() throws ServerError, IOException {
         return PurgedTransactions.read(admin);
     }
 
-    /** An opaque text that changes when the server restarts, and when an account changes, as far as this node's user can see that. */
+    /**
+     * An opaque text that changes when the server restarts, and when an account changes, as far as this node's user can
+     * see that.
+     */
     public synchronized String accountsVersion() throws IOException {
         StringBuilder version = new StringBuilder(admin.last().runId());
         for (String query : admin.flavor().accountsVersionQueries()) {
@@ -196,7 +220,8 @@ public final class MySqlInspector implements AutoCloseable {
     }
 
     /**
-     * Whether this user has an account with the {@code REPLICATION SLAVE} privilege for a client. Does not check its password.
+     * Whether this user has an account with the {@code REPLICATION SLAVE} privilege for a client. Does not check its
+     * password.
      *
      * @param names the client's IP address and host name
      * @throws ServerError if this node's user may not list the accounts
@@ -218,7 +243,10 @@ public final class MySqlInspector implements AutoCloseable {
                 .anyMatch(row -> "Y".equals(row.get("granted")));
     }
 
-    /** Why the master's scheduled events would not run here; empty if they would. On MariaDB, enabling the scheduler needs SUPER. */
+    /**
+     * Why the master's scheduled events would not run here; empty if they would. On MariaDB, enabling the scheduler
+     * needs SUPER.
+     */
     public synchronized String eventBlocker(MySqlInspector master) throws ServerError, IOException {
         return master.runsEvents()
                         && !"ON"
@@ -240,11 +268,12 @@ public final class MySqlInspector implements AutoCloseable {
     }
 
     /**
-     * MariaDB clients with {@code READ ONLY ADMIN}, which can write despite {@code read_only}.
-     * A user counts if it has the privilege through any role, or through {@code PUBLIC}. Replicas, and connections that have been idle for five
+     * MariaDB clients with {@code READ ONLY ADMIN}, which can write despite {@code read_only}. A user counts if it has
+     * the privilege through any role, or through {@code PUBLIC}. Replicas, and connections that have been idle for five
      * minutes, are ignored. Finds none unless this node's user may read the privilege tables.
      *
-     * @param sampling for how long the server samples its process list; heartbeat tools connect only briefly, once a second
+     * @param sampling for how long the server samples its process list; heartbeat tools connect only briefly, once a
+     *     second
      */
     public synchronized List<Client> privilegedClients(Duration sampling) throws ServerError, IOException {
         if (!admin.flavor().canBypassReadOnly()) {
@@ -273,8 +302,9 @@ public final class MySqlInspector implements AutoCloseable {
     }
 
     /**
-     * Disconnects the clients whose users may insert, update or delete anywhere, themselves or through a role. Leaves alone a server that is writable,
-     * connections through the Unix socket, those that end within half a second, replication, and this node's own user.
+     * Disconnects the clients whose users may insert, update or delete anywhere, themselves or through a role. Leaves
+     * alone a server that is writable, connections through the Unix socket, those that end within half a second,
+     * replication, and this node's own user.
      *
      * @return the number of connections; at most 1,000
      * @throws ServerError if this node's user lacks {@link Flavor#accountsPrivileges}
@@ -296,8 +326,8 @@ public final class MySqlInspector implements AutoCloseable {
     }
 
     /**
-     * Tests whether this server could replicate from another one: address, login, TLS and privileges. Uses a temporary replication channel
-     * that applies nothing, and leaves the existing channel alone.
+     * Tests whether this server could replicate from another one: address, login, TLS and privileges. Uses a temporary
+     * replication channel that applies nothing, and leaves the existing channel alone.
      *
      * @param tls the options that the other server has as a replica, which this one would copy
      */

@@ -17,8 +17,8 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol of PostgreSQL: login, and simple queries (PostgreSQL documentation, "Frontend/Backend Protocol"). Never sends an
- * unencrypted password.
+ * The protocol of PostgreSQL: login, and simple queries (PostgreSQL documentation, "Frontend/Backend Protocol"). Never
+ * sends an unencrypted password.
  */
 final class PostgresConnection extends SqlConnection {
 

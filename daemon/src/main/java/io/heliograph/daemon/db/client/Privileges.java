@@ -12,8 +12,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The privileges that Heliograph's users need on MySQL and MariaDB. A global one is named as {@code show grants} prints it; any other
- * includes its object, as in {@code select on mysql.*}.
+ * The privileges that Heliograph's users need on MySQL and MariaDB. A global one is named as {@code show grants} prints
+ * it; any other includes its object, as in {@code select on mysql.*}.
  */
 final class Privileges {
 
@@ -30,8 +30,8 @@ final class Privileges {
     static final String SHOW_DATABASES = "SHOW DATABASES";
 
     /**
-     * Lets the admin user follow a clone. A grant on the two tables that it reads is accepted, but not proposed: that statement stops the applier of a replica
-     * without the plugin.
+     * Lets the admin user follow a clone. A grant on the two tables that it reads is accepted, but not proposed: that
+     * statement stops the applier of a replica without the plugin.
      */
     static final String CLONE_TABLES = "select on performance_schema.*";
 
@@ -63,7 +63,10 @@ final class Privileges {
         return isGroupReplication ? "select on performance_schema.replication_group_members" : flavor.probePrivilege();
     }
 
-    /** Those of the global privileges, and of those to select from one table, that the session's user lacks, with its active roles. */
+    /**
+     * Those of the global privileges, and of those to select from one table, that the session's user lacks, with its
+     * active roles.
+     */
     static List<String> missing(ServerSession session, List<String> needed) throws ServerError, IOException {
         String roles = session.flavor().showsGrantsOfRoles()
                 ? "NONE"
@@ -112,7 +115,9 @@ final class Privileges {
         }
     }
 
-    /** Whether an event is scheduled. The process list reveals this even to a user without the {@code EVENT} privilege. */
+    /**
+     * Whether an event is scheduled. The process list reveals this even to a user without the {@code EVENT} privilege.
+     */
     static boolean runsEvents(ServerSession session) throws ServerError, IOException {
         return !session.run(
                         "select id from information_schema.processlist"

@@ -11,11 +11,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds the transactions that a server has executed, but cannot send to a replica: its binary logs have expired, or it was restored from a
- * backup. MySQL refuses a replica that needs them with error 1236. MariaDB does the same, or silently skips them.
+ * Finds the transactions that a server has executed, but cannot send to a replica: its binary logs have expired, or it
+ * was restored from a backup. MySQL refuses a replica that needs them with error 1236. MariaDB does the same, or
+ * silently skips them.
  *
- * <p>On MariaDB, these queries wait for the lock of the binary log, which commits hold while they wait for a semi-sync ACK. So they must not
- * run on the connection that holds the server's lock.
+ * <p>On MariaDB, these queries wait for the lock of the binary log, which commits hold while they wait for a semi-sync
+ * ACK. So they must not run on the connection that holds the server's lock.
  */
 final class PurgedTransactions {
 
@@ -52,8 +53,9 @@ final class PurgedTransactions {
     }
 
     /**
-     * The transactions that precede a MariaDB binary log; empty if it does not tell. Its {@code Gtid_list} event names those of the earlier
-     * files. After a restore there were none, and the first transaction shows where the log begins.
+     * The transactions that precede a MariaDB binary log; empty if it does not tell. Its {@code Gtid_list} event names
+     * those of the earlier files. After a restore there were none, and the first transaction shows where the log
+     * begins.
      */
     private static Optional<GtidSet> before(String file, AdminSession admin) throws ServerError, IOException {
         for (Map<String, String> event :

@@ -39,8 +39,8 @@ final class RefusedReceiver {
     }
 
     /**
-     * For a receiver that has just been repointed, so that its relay log is empty. Commits may be waiting for its ACK, so it does not wait
-     * for its next attempt.
+     * For a receiver that has just been repointed, so that its relay log is empty. Commits may be waiting for its ACK,
+     * so it does not wait for its next attempt.
      */
     void restartIfRefused() throws ServerError, IOException {
         Map<String, String> first = await(

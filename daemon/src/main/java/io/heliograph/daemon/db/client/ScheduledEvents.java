@@ -58,8 +58,9 @@ final class ScheduledEvents {
     }
 
     /**
-     * Enables scheduled events on a new master, or disables them on a demoted one. The statements replicate, but replicas keep their events
-     * disabled. {@code ALTER EVENT} stores the session's settings, so the session first takes those of the event.
+     * Enables scheduled events on a new master, or disables them on a demoted one. The statements replicate, but
+     * replicas keep their events disabled. {@code ALTER EVENT} stores the session's settings, so the session first
+     * takes those of the event.
      *
      * @param disabled events that stay disabled on a master
      */
@@ -93,8 +94,8 @@ final class ScheduledEvents {
     }
 
     /**
-     * The creator of an event chooses its name and its character set. In these sets, a backtick can be the second byte of a character, so
-     * that a name which is sent as UTF-8 could end its own quotes.
+     * The creator of an event chooses its name and its character set. In these sets, a backtick can be the second byte
+     * of a character, so that a name which is sent as UTF-8 could end its own quotes.
      */
     private static void checkQuotable(String characterSet, String names) throws ServerError {
         if (Set.of("big5", "cp932", "gb18030", "gbk", "sjis").contains(characterSet)

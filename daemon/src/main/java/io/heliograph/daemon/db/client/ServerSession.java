@@ -46,7 +46,10 @@ final class ServerSession implements AutoCloseable {
         return await(send(sql), timeout);
     }
 
-    /** Starts a statement without waiting; pass the result to {@link #await}. The next one can follow at once, and runs even if this one fails. */
+    /**
+     * Starts a statement without waiting; pass the result to {@link #await}. The next one can follow at once, and runs
+     * even if this one fails.
+     */
     CompletableFuture<List<Map<String, String>>> send(String sql) {
         return connection.query(sql);
     }

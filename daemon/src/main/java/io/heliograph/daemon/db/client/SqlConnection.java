@@ -22,7 +22,8 @@ import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection to a database server, whose queries run in the order in which they are sent. Whatever the server sends costs a bounded amount of memory.
+ * A connection to a database server, whose queries run in the order in which they are sent. Whatever the server sends
+ * costs a bounded amount of memory.
  *
  * <p>Threads: those of Netty; {@link #query} any.
  */
@@ -42,7 +43,10 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /** Completes if the server ends the connection. */
     final CompletableFuture<Void> lost = new CompletableFuture<>();
 
-    /** {@link System#nanoTime} at which the server last reported no replication source; null if it has one, or was not queried. */
+    /**
+     * {@link System#nanoTime} at which the server last reported no replication source; null if it has one, or was not
+     * queried.
+     */
     volatile @Nullable Long noSourceNanos;
 
     /** The statement with which the replication sources were last queried; null before the first time. */
@@ -51,7 +55,10 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /** The query for a replica's heartbeats; null if none is needed, or the server has denied it. */
     volatile @Nullable String heartbeatQuery;
 
-    /** The last list of variables, which rarely changes, and what was parsed from it; null before the first. Confined to Netty's thread. */
+    /**
+     * The last list of variables, which rarely changes, and what was parsed from it; null before the first. Confined to
+     * Netty's thread.
+     */
     Map.@Nullable Entry<String, Map<String, String>> variables;
 
     /** The version in the handshake of MySQL or MariaDB; empty before it, and for PostgreSQL. */
@@ -79,8 +86,8 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /**
      * Sends a query, without waiting for the responses to earlier ones. It runs even if one of those fails.
      *
-     * @return the rows, as maps from column name to value without SQL NULLs; fails with a {@link ServerError}, or with an {@link
-     *     IOException} after which the connection is closed
+     * @return the rows, as maps from column name to value without SQL NULLs; fails with a {@link ServerError}, or with
+     *     an {@link IOException} after which the connection is closed
      */
     CompletableFuture<List<Map<String, String>>> query(String sql) {
         CompletableFuture<List<Map<String, String>>> future = new CompletableFuture<>();

@@ -22,10 +22,16 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The queries for a {@link ServerStatus}, and the conversion of their rows. A failed query fails the future like {@link SqlConnection#query}. */
+/**
+ * The queries for a {@link ServerStatus}, and the conversion of their rows. A failed query fails the future like
+ * {@link SqlConnection#query}.
+ */
 final class StatusQueries {
 
-    /** MariaDB executes the first conditional comment, and MySQL the second. {@code run} is the start time, which reveals restarts. */
+    /**
+     * MariaDB executes the first conditional comment, and MySQL the second. {@code run} is the start time, which
+     * reveals restarts.
+     */
     private static final String MYSQL_STATUS =
             """
             select @@global.read_only as read_only, @@global.server_id as id, @@version as version, current_user() as account,
@@ -70,7 +76,10 @@ final class StatusQueries {
                     or variable_name in ('Binlog_cache_use', 'Binlog_stmt_cache_use', 'Threads_connected'))
                   as counters */""";
 
-    /** Group Replication: returns the primary while a majority of the members is online, or this member if it has left the group. */
+    /**
+     * Group Replication: returns the primary while a majority of the members is online, or this member if it has left
+     * the group.
+     */
     private static final String MYSQL_GROUP =
             """
             select member_id, member_host, member_port, member_state, @@global.server_uuid as uuid
@@ -119,7 +128,10 @@ final class StatusQueries {
             "Last_SQL_Errno",
             ServerStatus.APPLIER_ERROR);
 
-    /** MySQL passes each transaction through one of two caches. MariaDB's DDL bypasses them, but is counted in its bytes. */
+    /**
+     * MySQL passes each transaction through one of two caches. MariaDB's DDL bypasses them, but is counted in its
+     * bytes.
+     */
     private static final List<String> BINLOG_COUNTERS =
             List.of("binlog_cache_use", "binlog_stmt_cache_use", "binlog_bytes_written");
 
@@ -138,8 +150,8 @@ final class StatusQueries {
             from pg_control_system() s cross join pg_control_checkpoint() c left join pg_stat_wal_receiver r on true""";
 
     /**
-     * Finds clients whose writes hang; needs the {@code PROCESS} privilege. On a full disk, the state is {@code Waiting for someone to free
-     * space}.
+     * Finds clients whose writes hang; needs the {@code PROCESS} privilege. On a full disk, the state is
+     * {@code Waiting for someone to free space}.
      */
     private static final String MYSQL_BLOCKED_WRITES =
             """
@@ -157,7 +169,8 @@ final class StatusQueries {
     /**
      * Queries the status of a MySQL or MariaDB server.
      *
-     * @param maxAge a master's replication status is queried at most ten times in this period. Zero for a single read, which omits MySQL's heartbeats
+     * @param maxAge a master's replication status is queried at most ten times in this period. Zero for a single read,
+     *     which omits MySQL's heartbeats
      * @param inspected by {@link ServerStatus#runId}, further settings that an earlier query has read
      */
     static CompletableFuture<ServerStatus> mysql(
@@ -207,7 +220,9 @@ final class StatusQueries {
         });
     }
 
-    /** The settings of the {@link Flavor#heartbeatQuery}; none if it fails. Then it is not repeated on this connection. */
+    /**
+     * The settings of the {@link Flavor#heartbeatQuery}; none if it fails. Then it is not repeated on this connection.
+     */
     private static CompletableFuture<Map<String, String>> heartbeats(SqlConnection connection, Duration maxAge) {
         String query = connection.heartbeatQuery;
         if (query == null || maxAge.isZero()) {
@@ -224,7 +239,9 @@ final class StatusQueries {
         });
     }
 
-    /** Names the missing privilege or the old version if the server has rejected the query for its replication status. */
+    /**
+     * Names the missing privilege or the old version if the server has rejected the query for its replication status.
+     */
     private static CompletionException explain(Throwable failure, boolean isGroup, Flavor flavor) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
         if (cause instanceof ServerError error && ACCESS_DENIED_ERRORS.contains(error.code())) {
@@ -352,8 +369,8 @@ final class StatusQueries {
     }
 
     /**
-     * The receiver's position in its source's binary log. Empty while it is reconnecting, but not if the operator has stopped it. Also
-     * empty with several sources, because progress could not be attributed to one of them.
+     * The receiver's position in its source's binary log. Empty while it is reconnecting, but not if the operator has
+     * stopped it. Also empty with several sources, because progress could not be attributed to one of them.
      */
     static String received(List<Map<String, String>> rows, Flavor flavor) {
         Map<String, String> row = rows.size() == 1 ? rows.get(0) : Map.of();

@@ -12,7 +12,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A temporary replication channel that applies nothing, with which a master tests whether it could replicate from another server. Not thread-safe. */
+/**
+ * A temporary replication channel that applies nothing, with which a master tests whether it could replicate from
+ * another server. Not thread-safe.
+ */
 final class TestChannel {
 
     /** How long the test channel may take to connect. */
@@ -138,7 +141,9 @@ final class TestChannel {
         return "1045".equals(status.get("Last_IO_Errno"));
     }
 
-    /** A backup lock lets MySQL stop only the receiver. The applier runs only if the server has restarted during a test. */
+    /**
+     * A backup lock lets MySQL stop only the receiver. The applier runs only if the server has restarted during a test.
+     */
     static List<String> removal(Flavor flavor) {
         return List.of(
                 flavor.replication("stop", "io_thread", NAME),

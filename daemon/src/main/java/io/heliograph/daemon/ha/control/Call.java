@@ -24,8 +24,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that the controller asks its environment to do. Every call completes exactly once, with {@link Event.Completed}, also after a
- * failure or a timeout.
+ * Something that the controller asks its environment to do. Every call completes exactly once, with
+ * {@link Event.Completed}, also after a failure or a timeout.
  *
  * @param <R> the result
  */
@@ -40,12 +40,16 @@ public sealed interface Call<R> {
             implements Call<Outcome<ServerStatus>> {}
 
     /**
-     * Reads a server's status on the cluster's admin connection, after taking the server's lock on it if necessary. Taking the lock kills
-     * the connection that held it, so that no statement of an earlier leader runs after this read.
+     * Reads a server's status on the cluster's admin connection, after taking the server's lock on it if necessary.
+     * Taking the lock kills the connection that held it, so that no statement of an earlier leader runs after this
+     * read.
      */
     record ReadLocked(String alias, HostPort server) implements Call<Outcome<ServerStatus>> {}
 
-    /** Runs an operation on the connection of the last {@link ReadLocked}; never reconnects. The guard is checked before each statement. */
+    /**
+     * Runs an operation on the connection of the last {@link ReadLocked}; never reconnects. The guard is checked before
+     * each statement.
+     */
     record Execute<T>(String alias, HostPort server, Operation<T> operation, Guard guard) implements Call<Outcome<T>> {}
 
     /** Lists the scheduled events that the operator has disabled on a master, as {@code schema.name}. Takes no lock. */
@@ -60,15 +64,18 @@ public sealed interface Call<R> {
     /** Lists the connected users that can write despite {@code read_only}. Takes no lock. */
     record ReadPrivilegedUsers(HostPort server) implements Call<Outcome<List<String>>> {}
 
-    /** Disconnects the remote clients whose users may write, unless the server is writable; returns their number. Takes no lock. */
+    /**
+     * Disconnects the remote clients whose users may write, unless the server is writable; returns their number. Takes
+     * no lock.
+     */
     record DisconnectWriters(HostPort server) implements Call<Outcome<Integer>> {}
 
     /** Reads the transactions that a server has executed, but no longer has in its binary log. Takes no lock. */
     record ReadPurged(HostPort server) implements Call<Outcome<GtidSet>> {}
 
     /**
-     * Tests whether a replica, once promoted, would accept this node's replication login. Returns why it would not, in one line; empty if it
-     * would. Takes no lock, but can open a temporary replication channel on the master.
+     * Tests whether a replica, once promoted, would accept this node's replication login. Returns why it would not, in
+     * one line; empty if it would. Takes no lock, but can open a temporary replication channel on the master.
      */
     record TestReplicationLogin(String alias, HostPort master, HostPort replica) implements Call<Outcome<String>> {}
 
@@ -76,15 +83,20 @@ public sealed interface Call<R> {
     record Barrier() implements Call<Boolean> {}
 
     /**
-     * Appends to the Raft log; true if the command was applied and changed the state. The environment fills in the key prefix and the IP
-     * addresses of a master.
+     * Appends to the Raft log; true if the command was applied and changed the state. The environment fills in the key
+     * prefix and the IP addresses of a master.
      */
     record Commit(Command command) implements Call<Boolean> {}
 
-    /** Collects the reports of the voters that respond in time, this node included. Their ages are as of the completion. */
+    /**
+     * Collects the reports of the voters that respond in time, this node included. Their ages are as of the completion.
+     */
     record AskPeers(Set<String> aliases) implements Call<List<Report>> {}
 
-    /** Sends {@link Query.Fence} to all responsive nodes, this one included. Returns one step that is pending; empty if none is. */
+    /**
+     * Sends {@link Query.Fence} to all responsive nodes, this one included. Returns one step that is pending; empty if
+     * none is.
+     */
     record FencePeers(String alias, long reparentId) implements Call<String> {}
 
     /**
@@ -114,9 +126,9 @@ public sealed interface Call<R> {
     record SaveErrant(RebuildJob job) implements Call<SaveResult> {}
 
     /**
-     * Erases a server, and copies the donor into it, without a timeout. A clone has a connection and a lock of its own. With that lock, it passes
-     * a Raft barrier, asks {@link RebuildJob#mayErase}, and compares the server with its {@link Rebuild.Erasure}. A hook starts after the barrier and
-     * that question, and does the comparison itself.
+     * Erases a server, and copies the donor into it, without a timeout. A clone has a connection and a lock of its own.
+     * With that lock, it passes a Raft barrier, asks {@link RebuildJob#mayErase}, and compares the server with its
+     * {@link Rebuild.Erasure}. A hook starts after the barrier and that question, and does the comparison itself.
      */
     record Copy(RebuildJob job) implements Call<CopyResult> {}
 

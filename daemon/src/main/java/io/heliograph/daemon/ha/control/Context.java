@@ -24,7 +24,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
-/** The step in progress, as the parts of the controller see it: its time, the state of the node, and the way to cause effects. */
+/**
+ * The step in progress, as the parts of the controller see it: its time, the state of the node, and the way to cause
+ * effects.
+ */
 final class Context {
 
     private static final Duration MAJORITY_GRACE = Duration.ofSeconds(1);
@@ -160,7 +163,10 @@ final class Context {
         emit(new Effect.Start(lastId, call));
     }
 
-    /** Runs an action for one cluster, which owns the calls that it starts. Logs an exception, so that other clusters continue. */
+    /**
+     * Runs an action for one cluster, which owns the calls that it starts. Logs an exception, so that other clusters
+     * continue.
+     */
     void runFor(String cluster, Runnable action) {
         String outer = alias;
         alias = cluster;

@@ -26,7 +26,10 @@ public sealed interface Event {
     /** The server has closed the monitoring connection. */
     record ConnectionLost(HostPort server) implements Event {}
 
-    /** A query of an HTTP handler or of another node, answered by an {@link Effect.Reply} in the same step unless it throws. */
+    /**
+     * A query of an HTTP handler or of another node, answered by an {@link Effect.Reply} in the same step unless it
+     * throws.
+     */
     record Request(long id, Query<?> query) implements Event {}
 
     /** The result of the {@link Effect.Start} with this id. */

@@ -11,17 +11,21 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Lets the leader begin automatic failovers only as fast as it finishes them, in the order in which they became due. If a thousand advanced together, their
- * reads would time out, and none would finish before the last.
+ * Lets the leader begin automatic failovers only as fast as it finishes them, in the order in which they became due. If
+ * a thousand advanced together, their reads would time out, and none would finish before the last.
  *
- * <p>The limit is on the reparents that have a call in flight, so that a failover which waits for a hook or a fence holds up no other.
+ * <p>The limit is on the reparents that have a call in flight, so that a failover which waits for a hook or a fence
+ * holds up no other.
  */
 final class FailoverQueue {
 
     /** A reparent has a call on each of its servers, and the leader has 128 threads for such calls. */
     static final int MAX_WORKING = 32;
 
-    /** After this time, one failover is admitted although there is no room: reparents that never end must not stop all others. */
+    /**
+     * After this time, one failover is admitted although there is no room: reparents that never end must not stop all
+     * others.
+     */
     private static final Duration MAX_STANDSTILL = Duration.ofMillis(500);
 
     private final Set<String> working = new HashSet<>();

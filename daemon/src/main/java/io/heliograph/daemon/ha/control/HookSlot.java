@@ -5,7 +5,10 @@ import io.heliograph.daemon.ha.model.Sample;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the hooks of one cluster one at a time, also across reparents, so that an earlier hook cannot undo the work of a later one. */
+/**
+ * Runs the hooks of one cluster one at a time, also across reparents, so that an earlier hook cannot undo the work of a
+ * later one.
+ */
 final class HookSlot {
 
     private final String alias;
@@ -21,7 +24,10 @@ final class HookSlot {
         this.context = context;
     }
 
-    /** Starts the hook after a Raft barrier, if the slot is free and the guard still holds then. Otherwise a later round asks again. */
+    /**
+     * Starts the hook after a Raft barrier, if the slot is free and the guard still holds then. Otherwise a later round
+     * asks again.
+     */
     void offer(Call.RunHook call, Guard guard, Consumer<Sample<String>> completed) {
         if (isBusy) {
             return;
@@ -40,7 +46,10 @@ final class HookSlot {
         });
     }
 
-    /** Kills a hook whose phase has ended, or that the next leader will run again. Post-promote may outlast its reparent. */
+    /**
+     * Kills a hook whose phase has ended, or that the next leader will run again. Post-promote may outlast its
+     * reparent.
+     */
     void killIfObsolete() {
         Running current = running;
         if (current != null

@@ -36,7 +36,10 @@ final class Overload {
         return failedChecks >= FAILED_CHECKS;
     }
 
-    /** @param isAnyProbeLate whether a master has had no probe result for {@link #MAX_PROBE_GAP}, or a replica for its own limit; asked once a second */
+    /**
+     * @param isAnyProbeLate whether a master has had no probe result for {@link #MAX_PROBE_GAP}, or a replica for its
+     *     own limit; asked once a second
+     */
     void tick(BooleanSupplier isAnyProbeLate) {
         if (!context.hasCome(checkAt)) {
             return;

@@ -7,7 +7,10 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import org.jspecify.annotations.Nullable;
 
-/** The command lines that conditions and blockers offer. Each is complete, so that the operator can paste it into a shell. */
+/**
+ * The command lines that conditions and blockers offer. Each is complete, so that the operator can paste it into a
+ * shell.
+ */
 public final class Commands {
 
     /** Ends the pause of all clusters. */

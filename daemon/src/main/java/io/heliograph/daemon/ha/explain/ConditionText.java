@@ -46,7 +46,10 @@ public final class ConditionText {
         return BigDecimal.valueOf(millis, 3).stripTrailingZeros().toPlainString() + " s";
     }
 
-    /** Begins a message with the faults that can keep replicas from sending ACKs: {@code no response from db2:3306, db3:3306; MESSAGE}. */
+    /**
+     * Begins a message with the faults that can keep replicas from sending ACKs:
+     * {@code no response from db2:3306, db3:3306; MESSAGE}.
+     */
     public static String afterFaultsOfReplicas(List<ActiveCondition> faults, String message) {
         return listOf(Condition.DEAD_REPLICA, "no response from ", faults)
                 + listOf(Condition.REPLICATION_STOPPED, "replication has stopped on ", faults)

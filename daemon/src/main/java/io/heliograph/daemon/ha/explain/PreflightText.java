@@ -5,7 +5,10 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.net.HostPort;
 import org.jspecify.annotations.Nullable;
 
-/** Why a switchover, a manual failover, a rejoin or a change of settings is refused. Each is one line without a full stop. */
+/**
+ * Why a switchover, a manual failover, a rejoin or a change of settings is refused. Each is one line without a full
+ * stop.
+ */
 public final class PreflightText {
 
     public static final String NO_CANDIDATE = "no replica can be promoted";

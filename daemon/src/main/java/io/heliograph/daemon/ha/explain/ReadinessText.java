@@ -6,7 +6,10 @@ import io.heliograph.net.HostPort;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The blockers and warnings of an automatic failover, and why a candidate ranks first. Each is one line without a full stop. */
+/**
+ * The blockers and warnings of an automatic failover, and why a candidate ranks first. Each is one line without a full
+ * stop.
+ */
 public final class ReadinessText {
 
     public static final String RECEIVER_CANNOT_BE_STOPPED = "a receiver cannot be stopped: ";

@@ -6,7 +6,10 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 
-/** The blockers, warnings, timeline and conditions of a rebuild. A text that begins with a verb continues a sentence about a server. */
+/**
+ * The blockers, warnings, timeline and conditions of a rebuild. A text that begins with a verb continues a sentence
+ * about a server.
+ */
 public final class RebuildText {
 
     public static final String BEING_REBUILT = "is being rebuilt";

@@ -1,6 +1,8 @@
 package io.heliograph.daemon.ha.explain;
 
-/** Each condition of a cluster, node or store has a page of its name in {@code docs/runbooks}, which every node serves. */
+/**
+ * Each condition of a cluster, node or store has a page of its name in {@code docs/runbooks}, which every node serves.
+ */
 public final class Runbooks {
 
     private Runbooks() {}

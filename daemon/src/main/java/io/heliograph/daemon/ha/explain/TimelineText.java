@@ -155,7 +155,10 @@ public final class TimelineText {
                 + (wayPast.isEmpty() ? "" : "; if it hangs, do its work by hand, and run " + wayPast);
     }
 
-    /** Continues {@link #hookFailed}. The command that skips hooks is not the one offered, because it skips the fence and post-promote hooks, too. */
+    /**
+     * Continues {@link #hookFailed}. The command that skips hooks is not the one offered, because it skips the fence
+     * and post-promote hooks, too.
+     */
     public static String forceWaitsForHook(String withoutHooks) {
         return "; a forced failover first waits for it once more, and " + withoutHooks + " runs no hook at all";
     }

@@ -1,4 +1,7 @@
-/** What the operator is told: every sentence of the rules, the advice for each condition, and every command line. It decides nothing. */
+/**
+ * What the operator is told: every sentence of the rules, the advice for each condition, and every command line. It
+ * decides nothing.
+ */
 @NullMarked
 package io.heliograph.daemon.ha.explain;
 

@@ -43,7 +43,10 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         return command.isEmpty() ? message : message + RUN + command;
     }
 
-    /** The blocker that the log has recorded for a running reparent. A name from a newer version counts as {@link Kind#WAITING}. */
+    /**
+     * The blocker that the log has recorded for a running reparent. A name from a newer version counts as
+     * {@link Kind#WAITING}.
+     */
     public static Blocker of(Reparent.Wait wait) {
         Kind kind = Arrays.stream(Kind.values())
                 .filter(each -> each.text().equals(wait.name()))
@@ -57,7 +60,10 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         return new Reparent.Wait(kind.text(), server, message, command);
     }
 
-    /** Describes the end of a pause, maintenance or cooldown, given in milliseconds since 1970: "until 2026-01-01T06:43:00Z". */
+    /**
+     * Describes the end of a pause, maintenance or cooldown, given in milliseconds since 1970: "until
+     * 2026-01-01T06:43:00Z".
+     */
     public static String until(long millis) {
         return millis >= ReplicatedState.INDEFINITELY
                 ? "since the group was restored"

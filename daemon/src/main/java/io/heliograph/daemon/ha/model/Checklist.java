@@ -7,17 +7,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of {@code heliograph doctor}: what monitoring, switchover and automatic failover need of a cluster's servers.
+ * The result of {@code heliograph doctor}: what monitoring, switchover and automatic failover need of a cluster's
+ * servers.
  *
  * @param checks by server in the order of the cluster, then those of the whole cluster; within each, by {@link Need}
  * @param remedies one for each server
- * @param newServer what a server that does not replicate yet needs before it can be added and rebuilt: the nodes' accounts as they are on the
- *     master, and the master's plugins
- * @param hasSuperReadOnly whether the master's product has that variable, which refuses even an administrator's statements
+ * @param newServer what a server that does not replicate yet needs before it can be added and rebuilt: the nodes'
+ *     accounts as they are on the master, and the master's plugins
+ * @param hasSuperReadOnly whether the master's product has that variable, which refuses even an administrator's
+ *     statements
  */
 public record Checklist(List<Check> checks, List<Remedy> remedies, ServerNeeds newServer, boolean hasSuperReadOnly) {
 
-    /** Each also needs everything that the previous ones need. The names are part of the API, as are those of {@link State}. */
+    /**
+     * Each also needs everything that the previous ones need. The names are part of the API, as are those of
+     * {@link State}.
+     */
     public enum Need {
         MONITORING,
         SWITCHOVER,

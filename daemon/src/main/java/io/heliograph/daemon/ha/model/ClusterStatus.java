@@ -9,9 +9,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param conditions all that is wrong, causes before their consequences; empty if all is well. Each has a command
  * @param proposal the promotion that the nodes have detected, until it is published; null for none
- * @param readiness null for PostgreSQL, and on a node without a login. With automatic failover off, it says what would happen if it
- *     were on
- * @param verdict what the nodes have concluded about the master, in one line; says why a reported promotion is not published
+ * @param readiness null for PostgreSQL, and on a node without a login. With automatic failover off, it says what would
+ *     happen if it were on
+ * @param verdict what the nodes have concluded about the master, in one line; says why a reported promotion is not
+ *     published
  */
 public record ClusterStatus(
         List<ActiveCondition> conditions, @Nullable HostPort proposal, @Nullable Readiness readiness, String verdict) {

@@ -21,14 +21,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of every server of one cluster at one time: the input of all rules. A server about which there is no evidence is {@link
- * State#NOT_PROBED}; no state is implied by a missing entry.
+ * The state of every server of one cluster at one time: the input of all rules. A server about which there is no
+ * evidence is {@link State#NOT_PROBED}; no state is implied by a missing entry.
  *
  * @param basis whose evidence it is
  * @param servers by address, the monitored ones first and in the cluster's order; without the {@code aliases}
- * @param reachedByMajority servers that a majority of the nodes has probed successfully; empty unless the basis is {@link Basis#MAJORITY}
+ * @param reachedByMajority servers that a majority of the nodes has probed successfully; empty unless the basis is
+ *     {@link Basis#MAJORITY}
  * @param aliases the addresses that lead to another of the servers, each with that server
- * @param withheld what the servers in the states {@link State#OTHER_IDENTITY} and {@link State#OUT_OF_SERVICE} have really responded
+ * @param withheld what the servers in the states {@link State#OTHER_IDENTITY} and {@link State#OUT_OF_SERVICE} have
+ *     really responded
  */
 public record ClusterView(
         Basis basis,
@@ -200,8 +202,8 @@ public record ClusterView(
     }
 
     /**
-     * Whether a server counts as down. In a probe, an error is a sign of life. A locked read is made only to act on what the probes have
-     * shown, so that there any failure counts.
+     * Whether a server counts as down. In a probe, an error is a sign of life. A locked read is made only to act on
+     * what the probes have shown, so that there any failure counts.
      */
     public boolean isDown(HostPort server) {
         return basis == Basis.LOCKED_READS ? !isReachable(server) : get(server).isDown();
@@ -211,7 +213,10 @@ public record ClusterView(
         return aliases.containsKey(address);
     }
 
-    /** The top of the running replication chain above a server; in circular replication, the writable member of the ring. */
+    /**
+     * The top of the running replication chain above a server; in circular replication, the writable member of the
+     * ring.
+     */
     public HostPort rootOf(HostPort server) {
         return rootOf(server, null);
     }

@@ -2,7 +2,10 @@ package io.heliograph.daemon.ha.model;
 
 import java.util.Locale;
 
-/** The kinds of things that can be wrong with a monitored cluster. It can have several at once; see {@link ActiveCondition}. */
+/**
+ * The kinds of things that can be wrong with a monitored cluster. It can have several at once; see
+ * {@link ActiveCondition}.
+ */
 public enum Condition {
     NONE(Severity.OK, "the master is published"),
     SWITCHOVER_RUNNING(Severity.WARNING, "a switchover is in progress"),

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a command would do to one cluster, and how the controller would react, by this node's probes.
  *
- * @param readiness after the command; null for PostgreSQL, on a node without a login, and until every server has been probed
+ * @param readiness after the command; null for PostgreSQL, on a node without a login, and until every server has been
+ *     probed
  * @param holds the maintenance or cooldown that a running automatic failover would wait for
  */
 public record Forecast(DryRun dryRun, @Nullable Readiness readiness, Reaction reaction, List<Blocker> holds) {

@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What one node knows about the last minute of a master that it cannot reach. Nodes exchange it as JSON; times are ages in milliseconds.
+ * What one node knows about the last minute of a master that it cannot reach. Nodes exchange it as JSON; times are ages
+ * in milliseconds.
  *
  * @param positions the master's GTID positions, oldest first; empty if the node has never probed it
  * @param aliveMillis its last sign of life, an error included; {@link ServerHistory#NEVER} for none

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * The latest probe of one database server, by one node or merged from all nodes.
  *
  * @param writable whether it accepts writes
- * @param source the server that it replicates from, by its name in this cluster; null for none, {@link #UNKNOWN} if not reported
+ * @param source the server that it replicates from, by its name in this cluster; null for none, {@link #UNKNOWN} if not
+ *     reported
  * @param receiving whether replication from its source is running, not only configured
  * @param ageMillis time since the probe
  * @param sinceMillis time since its state or role last changed; for display
@@ -46,7 +47,10 @@ public record ProbeResult(
         FAILED,
         /** Too few nodes have probed the server recently. */
         NOT_PROBED,
-        /** A different server responded, or one that has lost its data. No statement may run on it. Only direct reads check this. */
+        /**
+         * A different server responded, or one that has lost its data. No statement may run on it. Only direct reads
+         * check this.
+         */
         OTHER_IDENTITY,
         /** A rebuild may erase it, or has. Whatever it responds, only the rules of the rebuild may rely on that. */
         OUT_OF_SERVICE
@@ -139,7 +143,10 @@ public record ProbeResult(
                 || (!server.received().isEmpty() && server.sources().stream().anyMatch(ServerStatus.Source::isStarted));
     }
 
-    /** Whether it {@link #isConnected}, and its source has not fallen silent. Only periodic probes can tell the two apart. */
+    /**
+     * Whether it {@link #isConnected}, and its source has not fallen silent. Only periodic probes can tell the two
+     * apart.
+     */
     public boolean hearsSource() {
         return isConnected() && !history.isSourceSilent();
     }

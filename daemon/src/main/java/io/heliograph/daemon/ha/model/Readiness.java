@@ -9,12 +9,15 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Readiness {
 
     /**
-     * The failover would promote {@code candidate}, or another of the {@code candidates} that has received more by then.
+     * The failover would promote {@code candidate}, or another of the {@code candidates} that has received more by
+     * then.
      *
      * @param reason why it ranks first
      * @param candidates all replicas that it may promote, in the cluster's order
-     * @param worstCaseLossMillis the total period of acknowledged writes that may be lost; 0 with semi-sync; null if no fence bounds it
-     * @param warnings failures that would block it or lose more, such as the loss of the master's data centre; one line each
+     * @param worstCaseLossMillis the total period of acknowledged writes that may be lost; 0 with semi-sync; null if no
+     *     fence bounds it
+     * @param warnings failures that would block it or lose more, such as the loss of the master's data centre; one line
+     *     each
      */
     record Ready(
             HostPort candidate,

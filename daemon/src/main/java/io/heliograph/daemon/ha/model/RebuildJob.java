@@ -27,7 +27,8 @@ public record RebuildJob(String alias, HostPort server, Rebuild rebuild, long te
     }
 
     /**
-     * Whether the rebuild still waits for this job. A clone outlasts its leader; the next leader runs a hook again. Any thread may call this.
+     * Whether the rebuild still waits for this job. A clone outlasts its leader; the next leader runs a hook again. Any
+     * thread may call this.
      *
      * @param leaderTerm the term in which this node leads now; 0 if it does not lead
      */
@@ -42,7 +43,10 @@ public record RebuildJob(String alias, HostPort server, Rebuild rebuild, long te
                         .isPresent();
     }
 
-    /** Whether a copy may begin to erase the server. Ask at the last moment, after a Raft barrier; otherwise as {@link #isWanted}. */
+    /**
+     * Whether a copy may begin to erase the server. Ask at the last moment, after a Raft barrier; otherwise as
+     * {@link #isWanted}.
+     */
     public boolean mayErase(ReplicatedState state, long leaderTerm) {
         Rebuild.Erasure erasure = rebuild.erasure();
         return erasure != null

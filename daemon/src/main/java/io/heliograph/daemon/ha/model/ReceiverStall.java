@@ -5,9 +5,9 @@ import io.heliograph.daemon.db.ServerStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Corrects the replication lag of one replica whose receiver is connected, but receives nothing: its disk is full, or its packets are
- * dropped. Such a replica reports no lag, because {@code Seconds_Behind_Source} compares the applier with the receiver (MySQL manual,
- * "Checking Replication Status").
+ * Corrects the replication lag of one replica whose receiver is connected, but receives nothing: its disk is full, or
+ * its packets are dropped. Such a replica reports no lag, because {@code Seconds_Behind_Source} compares the applier
+ * with the receiver (MySQL manual, "Checking Replication Status").
  */
 public final class ReceiverStall {
 

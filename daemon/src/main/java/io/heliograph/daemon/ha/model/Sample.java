@@ -1,6 +1,9 @@
 package io.heliograph.daemon.ha.model;
 
-/** A value that was true at some time between {@code sent} and {@code received}. Only the environment creates these times. */
+/**
+ * A value that was true at some time between {@code sent} and {@code received}. Only the environment creates these
+ * times.
+ */
 public record Sample<T>(T value, Moment sent, Moment received) {
 
     public <U> Sample<U> with(U other) {

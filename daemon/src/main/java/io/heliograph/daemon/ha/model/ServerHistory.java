@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When a database server was last seen in each role. Times are ages in milliseconds; {@link #NEVER} if the event was not seen.
+ * When a database server was last seen in each role. Times are ages in milliseconds; {@link #NEVER} if the event was
+ * not seen.
  *
  * @param written its status when it was last writable
  * @param received its status when it last replicated
@@ -28,9 +29,11 @@ import org.jspecify.annotations.Nullable;
  * @param isWritable whether it was writable in the last successful probe
  * @param source its source in that probe; null for none
  * @param isReplaced whether a different server, or one that has lost transactions, is writable at its address
- * @param bypassesReadOnly whether, up to its last successful probe, it kept committing although it was read-only and had no source
- * @param silenceMillis not an age: for how long, up to its last probe, it had received neither an event nor a heartbeat from its source. It is measured
- *     between two probes; 0 unless both had a {@link ServerStatus#receiverProgress}, or the source {@link #isSourceSilent was silent} when the connection ended
+ * @param bypassesReadOnly whether, up to its last successful probe, it kept committing although it was read-only and
+ *     had no source
+ * @param silenceMillis not an age: for how long, up to its last probe, it had received neither an event nor a heartbeat
+ *     from its source. It is measured between two probes; 0 unless both had a {@link ServerStatus#receiverProgress}, or
+ *     the source {@link #isSourceSilent was silent} when the connection ended
  */
 public record ServerHistory(
         ServerStatus written,
@@ -78,7 +81,9 @@ public record ServerHistory(
         return silenceMillis >= SILENT_AFTER_MILLIS;
     }
 
-    /** Takes {@link #written} from the node that last saw the server writable, if one has. The ages stay as they are. */
+    /**
+     * Takes {@link #written} from the node that last saw the server writable, if one has. The ages stay as they are.
+     */
     public ServerHistory withLastWritableStatusFrom(Collection<ServerHistory> others) {
         // a status that comes from the Raft log has no id
         List<ServerHistory> seen = others.stream()
@@ -152,7 +157,10 @@ public record ServerHistory(
                 newest == null ? 0 : longestSilence(histories, newest));
     }
 
-    /** Another node may have seen the silence begin earlier. It is the same one if that node last probed the replica during it. */
+    /**
+     * Another node may have seen the silence begin earlier. It is the same one if that node last probed the replica
+     * during it.
+     */
     private static long longestSilence(Collection<ServerHistory> histories, ServerHistory newest) {
         return histories.stream()
                 .filter(other ->
@@ -195,7 +203,10 @@ public record ServerHistory(
 
             private @Nullable Moment unreachableSince;
 
-            /** When it was last seen to commit despite {@code read_only}; null once it has been quiet for {@link #QUIET_PERIOD}. */
+            /**
+             * When it was last seen to commit despite {@code read_only}; null once it has been quiet for
+             * {@link #QUIET_PERIOD}.
+             */
             private @Nullable Moment bypassedAt;
 
             /** The end of the first probe with the current {@link ServerStatus#receiverProgress}; null without one. */
@@ -243,7 +254,10 @@ public record ServerHistory(
                     : probe.server();
         }
 
-        /** What the Raft log says of the server at this address. A virtual address can lead to another server of the cluster. */
+        /**
+         * What the Raft log says of the server at this address. A virtual address can lead to another server of the
+         * cluster.
+         */
         private @Nullable ServerStatus accepted(
                 HostPort address, ServerStatus server, Map<HostPort, ServerStatus> known) {
             return Stream.concat(Stream.of(address), known.keySet().stream().filter(each -> wasSeenAt(each, server)))

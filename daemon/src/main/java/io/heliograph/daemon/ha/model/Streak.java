@@ -4,7 +4,9 @@ import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Measures for how long something has been true, from evidence alone: time in which nothing was sampled proves nothing. */
+/**
+ * Measures for how long something has been true, from evidence alone: time in which nothing was sampled proves nothing.
+ */
 public final class Streak {
 
     private @Nullable Sample<?> first;
@@ -16,7 +18,10 @@ public final class Streak {
         last = holds ? evidence : null;
     }
 
-    /** Whether one sample was sent at least this long after another was received, and none between them or since contradicts. */
+    /**
+     * Whether one sample was sent at least this long after another was received, and none between them or since
+     * contradicts.
+     */
     public boolean heldFor(Duration duration) {
         return first != null
                 && last != null

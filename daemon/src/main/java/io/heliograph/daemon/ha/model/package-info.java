@@ -1,4 +1,7 @@
-/** The vocabulary of monitoring and failover: evidence, views of a cluster, conditions and blockers. No clock, threads or I/O. */
+/**
+ * The vocabulary of monitoring and failover: evidence, views of a cluster, conditions and blockers. No clock, threads
+ * or I/O.
+ */
 @NullMarked
 package io.heliograph.daemon.ha.model;
 

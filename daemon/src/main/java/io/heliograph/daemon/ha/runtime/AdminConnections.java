@@ -34,8 +34,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The admin connections through which the controller changes MySQL and MariaDB servers: one for each cluster and server, holding that
- * server's lock.
+ * The admin connections through which the controller changes MySQL and MariaDB servers: one for each cluster and
+ * server, holding that server's lock.
  *
  * <p><b>Threads:</b> any. No method throws; all but {@link #release} and {@link #close} block.
  */
@@ -71,7 +71,10 @@ public final class AdminConnections implements AutoCloseable {
     /** The last one of each cluster. */
     private final Map<String, LoginTest> loginTests = new ConcurrentHashMap<>();
 
-    /** By cluster, the TLS options that each server had when it was last read as a replica. A promotion erases them on the server. */
+    /**
+     * By cluster, the TLS options that each server had when it was last read as a replica. A promotion erases them on
+     * the server.
+     */
     private final Map<String, Map<HostPort, SourceTls>> replicaTls = new ConcurrentHashMap<>();
 
     /**
@@ -110,7 +113,9 @@ public final class AdminConnections implements AutoCloseable {
                         operation, guard, source -> lastStatus(alias, source), source -> tlsFor(alias, source)));
     }
 
-    /** The options that the new source had as a replica; otherwise those of another replica, preferably one with TLS. */
+    /**
+     * The options that the new source had as a replica; otherwise those of another replica, preferably one with TLS.
+     */
     private SourceTls tlsFor(String alias, HostPort source) {
         Map<HostPort, SourceTls> known = replicaTls.getOrDefault(alias, Map.of());
         return known.getOrDefault(
@@ -139,7 +144,10 @@ public final class AdminConnections implements AutoCloseable {
         return withoutLock(server, admin -> admin::enabledEvents);
     }
 
-    /** Carries out {@link Call.ReadMissingPrivileges}, on a connection of its own. Also reads the filters of the binary log. */
+    /**
+     * Carries out {@link Call.ReadMissingPrivileges}, on a connection of its own. Also reads the filters of the binary
+     * log.
+     */
     public Outcome<MissingPrivileges> missingPrivileges(HostPort server) {
         return withoutLock(server, admin -> () -> {
             admin.statusWithBinlogFilters();
@@ -201,8 +209,9 @@ public final class AdminConnections implements AutoCloseable {
     }
 
     /**
-     * Carries out {@link Call.TestReplicationLogin}, on connections of its own. Each test leaves lines in the master's error log, so a
-     * success is reused for an hour, and a failure for five minutes, unless the login or the replica's accounts have changed.
+     * Carries out {@link Call.TestReplicationLogin}, on connections of its own. Each test leaves lines in the master's
+     * error log, so a success is reused for an hour, and a failure for five minutes, unless the login or the replica's
+     * accounts have changed.
      */
     public Outcome<String> testReplicationLogin(String alias, HostPort master, HostPort replica) {
         ReplicationLogin login = replication.apply(alias);

@@ -13,7 +13,10 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** The threads of blocking requests to database servers. Requests that will probably time out delay no others. Thread-safe. */
+/**
+ * The threads of blocking requests to database servers. Requests that will probably time out delay no others.
+ * Thread-safe.
+ */
 final class AdminThreads implements AutoCloseable {
 
     private static final int MAX_FOR_UNREACHABLE = 64;
@@ -38,7 +41,10 @@ final class AdminThreads implements AutoCloseable {
         }
     }
 
-    /** Starts a request. Its outcome is {@code NOT_SENT} if the server is unreachable, and too many such requests are running. */
+    /**
+     * Starts a request. Its outcome is {@code NOT_SENT} if the server is unreachable, and too many such requests are
+     * running.
+     */
     CompletableFuture<Outcome<?>> submit(HostPort server, Supplier<Outcome<?>> request) {
         try {
             return CompletableFuture.supplyAsync(request, unreachable.contains(server) ? forUnreachable : forReachable);

@@ -14,10 +14,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a limited number of blocking tasks at a time, queues the others in order, and shrinks again after a burst. Thread-safe.
+ * Runs a limited number of blocking tasks at a time, queues the others in order, and shrinks again after a burst.
+ * Thread-safe.
  *
- * <p>A {@link ThreadPoolExecutor} with a queue does not shrink: its idle threads take turns, so that a trickle of tasks keeps all of them alive.
- * A {@link SynchronousQueue} gives each task to the thread that became idle last, and lets the others expire.
+ * <p>A {@link ThreadPoolExecutor} with a queue does not shrink: its idle threads take turns, so that a trickle of tasks
+ * keeps all of them alive. A {@link SynchronousQueue} gives each task to the thread that became idle last, and lets the
+ * others expire.
  */
 final class ElasticPool implements Executor, AutoCloseable {
 

@@ -69,7 +69,10 @@ final class EventLoop implements AutoCloseable {
         thread.execute(() -> step(event));
     }
 
-    /** The replicated state or the leadership has changed. Calls that come before the controller has handled the first are one event. */
+    /**
+     * The replicated state or the leadership has changed. Calls that come before the controller has handled the first
+     * are one event.
+     */
     void wake() {
         if (isAppliedQueued.compareAndSet(false, true)) {
             thread.execute(() -> {

@@ -16,7 +16,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/** Connections to the servers of one cluster for the preflight checks, and the status of each when the checks began. They take no lock. */
+/**
+ * Connections to the servers of one cluster for the preflight checks, and the status of each when the checks began.
+ * They take no lock.
+ */
 final class PreflightServers implements AutoCloseable {
 
     /** A new connection needs several round trips to log in. */

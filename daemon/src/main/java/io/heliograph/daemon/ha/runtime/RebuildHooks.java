@@ -21,7 +21,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Runs the hooks {@code pre-rebuild} and {@code rebuild} without a timeout, and reads what they print. At most one may run for each server.
+ * Runs the hooks {@code pre-rebuild} and {@code rebuild} without a timeout, and reads what they print. At most one may
+ * run for each server.
  *
  * <p>Threads: any; {@link #progress} and {@link #close} block.
  */

@@ -5,8 +5,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets many callers share one Raft barrier, so that a thousand failovers do not append thousands of empty entries. A caller never joins a barrier that has
- * begun before its call: those that arrive while one is running share the next. Thread-safe.
+ * Lets many callers share one Raft barrier, so that a thousand failovers do not append thousands of empty entries. A
+ * caller never joins a barrier that has begun before its call: those that arrive while one is running share the next.
+ * Thread-safe.
  */
 final class SharedBarrier {
 

@@ -48,8 +48,10 @@ public final class Witnesses {
                                         && vanished().isEmpty()));
     }
 
-    /** As {@link #confirmDeath}, unless the master may be at work behind a partition, with replicas that would block a failover. The keys of a silent master that
-     * may be replaced with a loss are left to its failover, which the group's limit counts.
+    /**
+     * As {@link #confirmDeath}, unless the master may be at work behind a partition, with replicas that would block a
+     * failover. The keys of a silent master that may be replaced with a loss are left to its failover, which the
+     * group's limit counts.
      */
     public boolean allowBlanking() {
         List<HostPort> vanished = master.state() == ProbeResult.State.UNREACHABLE ? vanished() : List.of();

@@ -6,12 +6,15 @@ import io.heliograph.daemon.http.write.LocalNode;
 import java.util.Set;
 
 /**
- * Keeps stale state out of the orchestrator-compatible reads about clusters and servers. Their responses have no field for their age, so
- * monitoring would take the empty list of an isolated node for "no problems".
+ * Keeps stale state out of the orchestrator-compatible reads about clusters and servers. Their responses have no field
+ * for their age, so monitoring would take the empty list of an isolated node for "no problems".
  */
 public record ReadGuard(LocalNode node) implements Router.Guard {
 
-    /** Like the stores, these look-ups keep the last known masters after the quorum is lost. All other paths need a leader. */
+    /**
+     * Like the stores, these look-ups keep the last known masters after the quorum is lost. All other paths need a
+     * leader.
+     */
     private static final Set<String> LOOK_UPS =
             Set.of("clusters", "clusters-info", "cluster-info", "cluster", "masters", "master", "audit-recovery");
 

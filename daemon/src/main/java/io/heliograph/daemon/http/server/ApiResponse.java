@@ -8,8 +8,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An HTTP response. A handler cannot hold a body of unlimited size: a long list must be a {@link Json#list}, and a long text must be
- * {@link #large}. The dispatcher creates both within the limits of {@link LargeResponseLimiter}.
+ * An HTTP response. A handler cannot hold a body of unlimited size: a long list must be a {@link Json#list}, and a long
+ * text must be {@link #large}. The dispatcher creates both within the limits of {@link LargeResponseLimiter}.
  *
  * @param contentType media type
  * @param content sent as UTF-8

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Renders JSON that contains a {@link Json#list} part by part, so that only one part is in memory. Used by one thread at a time. */
+/**
+ * Renders JSON that contains a {@link Json#list} part by part, so that only one part is in memory. Used by one thread
+ * at a time.
+ */
 final class BodyParts implements Iterator<byte[]> {
 
     private static final int PART_CHARS = 32 * 1024;

@@ -22,7 +22,10 @@ import java.util.stream.Stream;
 /** Builds and parses JSON for all HTTP handlers. Duplicate fields and text after the value are errors. */
 public final class Json {
 
-    /** Limit for an array in memory. Adding more elements throws {@link IllegalStateException}; a longer one must be a {@link #list}. */
+    /**
+     * Limit for an array in memory. Adding more elements throws {@link IllegalStateException}; a longer one must be a
+     * {@link #list}.
+     */
     public static final int MAX_ELEMENTS = 1_000;
 
     static final JsonMapper MAPPER = JsonMapper.builder(JsonFactory.builder()
@@ -80,8 +83,9 @@ public final class Json {
     }
 
     /**
-     * An array of any length for the body of one {@link ApiResponse}, at any depth, but not within another list. Its elements are created
-     * while the response is sent, and cannot be read back. If one fails after the first part, the connection is closed.
+     * An array of any length for the body of one {@link ApiResponse}, at any depth, but not within another list. Its
+     * elements are created while the response is sent, and cannot be read back. If one fails after the first part, the
+     * connection is closed.
      *
      * @param elements from a view of the state; must not block for long
      */
@@ -89,7 +93,10 @@ public final class Json {
         return new POJONode(new BodyParts.LazyList(elements.iterator(), 0));
     }
 
-    /** As {@link #list(Stream)}, for a collection that was made for this response. It counts towards the memory of unsent responses. */
+    /**
+     * As {@link #list(Stream)}, for a collection that was made for this response. It counts towards the memory of
+     * unsent responses.
+     */
     public static <T> JsonNode list(Collection<T> copy, Function<T, JsonNode> format) {
         return new POJONode(new BodyParts.LazyList(copy.stream().map(format).iterator(), copy.size()));
     }

@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * Limits the memory of responses: few {@link ApiResponse#large} ones are built at a time, and all that clients have not read yet share a
- * part of the heap. Safe for use by several threads.
+ * Limits the memory of responses: few {@link ApiResponse#large} ones are built at a time, and all that clients have not
+ * read yet share a part of the heap. Safe for use by several threads.
  */
 final class LargeResponseLimiter {
 
@@ -54,7 +54,8 @@ final class LargeResponseLimiter {
     }
 
     /**
-     * Builds a response when fewer than {@value #MAX_BUILDING} others are being built. A waiting request holds no thread.
+     * Builds a response when fewer than {@value #MAX_BUILDING} others are being built. A waiting request holds no
+     * thread.
      *
      * @return fails with {@link HttpProblem} 503 if its turn comes after the timeout
      */

@@ -86,8 +86,8 @@ record RequestAuthorizer(Authenticator authenticator, Configuration.Http setting
     }
 
     /**
-     * Prevents DNS rebinding: a page whose host name was made to point to this node would count as this node's own page. With
-     * authentication, that page has no credentials.
+     * Prevents DNS rebinding: a page whose host name was made to point to this node would count as this node's own
+     * page. With authentication, that page has no credentials.
      */
     private void checkHost(Request request) {
         String host = Request.getServerName(request).toLowerCase(Locale.ROOT);
@@ -101,10 +101,11 @@ record RequestAuthorizer(Authenticator authenticator, Configuration.Http setting
     }
 
     /**
-     * Prevents cross-site request forgery: browsers add stored passwords to requests from pages of other sites, too. A browser must
-     * prove that the request comes from this node's own page. It sends {@code Sec-Fetch-Site} only over HTTPS and to loopback, where
-     * {@code none} can be a link in a mail, and {@code Origin} with every method but GET. A GET over plain HTTP may have neither, but no
-     * page can change its {@code User-Agent} without a CORS preflight (Fetch Standard, "CORS-safelisted request-header").
+     * Prevents cross-site request forgery: browsers add stored passwords to requests from pages of other sites, too. A
+     * browser must prove that the request comes from this node's own page. It sends {@code Sec-Fetch-Site} only over
+     * HTTPS and to loopback, where {@code none} can be a link in a mail, and {@code Origin} with every method but GET.
+     * A GET over plain HTTP may have neither, but no page can change its {@code User-Agent} without a CORS preflight
+     * (Fetch Standard, "CORS-safelisted request-header").
      */
     private static void checkSameSite(Request request) {
         HttpFields headers = request.getHeaders();

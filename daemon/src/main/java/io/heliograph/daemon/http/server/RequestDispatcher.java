@@ -120,7 +120,9 @@ public final class RequestDispatcher extends Handler.Abstract {
         draining = true;
     }
 
-    /** Refuses every later request with 503. A request that was admitted before is already counted in {@link #pending}. */
+    /**
+     * Refuses every later request with 503. A request that was admitted before is already counted in {@link #pending}.
+     */
     void refuseNewRequests() {
         stopping = true;
     }

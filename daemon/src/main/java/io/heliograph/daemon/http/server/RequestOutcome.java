@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Outcome of a request to change state, for the audit log and the header {@value #HEADER}.
  *
- * @param word {@code committed}, {@code unchanged}, {@code refused}, {@code unknown}, {@code dry-run}, or {@code done} when the request
- *     was not a write to the log
+ * @param word {@code committed}, {@code unchanged}, {@code refused}, {@code unknown}, {@code dry-run}, or {@code done}
+ *     when the request was not a write to the log
  * @param revision of the write, 0 for none
  */
 public record RequestOutcome(String word, long revision) {

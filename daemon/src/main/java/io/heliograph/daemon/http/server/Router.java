@@ -96,7 +96,9 @@ public final class Router {
         this.guard = guard;
     }
 
-    /** Returns a view that adds routes to this router, and guards each read, so that a new one cannot omit the check. */
+    /**
+     * Returns a view that adds routes to this router, and guards each read, so that a new one cannot omit the check.
+     */
     public Router guardedBy(Guard reads) {
         return new Router(routes, reads);
     }

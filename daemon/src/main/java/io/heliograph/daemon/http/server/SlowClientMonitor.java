@@ -21,7 +21,10 @@ final class SlowClientMonitor extends AbstractLifeCycle implements Connection.Li
     private static final long CHECK_MILLIS = 500;
     /** Time allowed for each byte of a response, in addition to the timeout for a head. */
     private static final double MILLIS_PER_BYTE = 1 / 16.0;
-    /** Applies instead, with a tenth of that timeout, while unsent responses take all their memory and others are rejected. */
+    /**
+     * Applies instead, with a tenth of that timeout, while unsent responses take all their memory and others are
+     * rejected.
+     */
     private static final double MILLIS_PER_BYTE_UNDER_PRESSURE = 1 / 1024.0;
 
     private static final long NOT_STARTED = -1;

@@ -33,7 +33,9 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Renders a cluster from this node's state: the schemas {@code Cluster} and {@code Monitoring} of {@code openapi.yaml}. */
+/**
+ * Renders a cluster from this node's state: the schemas {@code Cluster} and {@code Monitoring} of {@code openapi.yaml}.
+ */
 public record ClusterJson(LocalNode node, LiveController controller) {
 
     ObjectNode of(RegisteredCluster cluster) {
@@ -52,7 +54,9 @@ public record ClusterJson(LocalNode node, LiveController controller) {
         return json;
     }
 
-    /** Adds {@code blank} and, for a monitored cluster, its conditions, a summary of the worst one, and its settings. */
+    /**
+     * Adds {@code blank} and, for a monitored cluster, its conditions, a summary of the worst one, and its settings.
+     */
     void addState(RegisteredCluster cluster, ObjectNode json) {
         addState(cluster, controller.status(cluster.alias()), json);
     }

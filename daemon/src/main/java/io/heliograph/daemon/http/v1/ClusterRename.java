@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Renames a cluster for both APIs. The alias selects the logins that the nodes send to a monitored cluster's servers, so only an
- * administrator may change it.
+ * Renames a cluster for both APIs. The alias selects the logins that the nodes send to a monitored cluster's servers,
+ * so only an administrator may change it.
  */
 public record ClusterRename(LocalNode node, WriteService service, LiveController controller) {
 

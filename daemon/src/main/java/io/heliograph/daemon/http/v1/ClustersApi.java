@@ -85,7 +85,8 @@ public record ClustersApi(
     }
 
     /**
-     * Keeps a limited token from naming a server of another cluster as the master of its own. Blocks while host names are resolved.
+     * Keeps a limited token from naming a server of another cluster as the master of its own. Blocks while host names
+     * are resolved.
      *
      * @throws HttpProblem 403 if the server belongs to a cluster that the caller may not change, and not to this one
      */

@@ -18,15 +18,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The schema {@code Declaration} of {@code openapi.yaml}: all settings of a cluster. Unlike in a {@link SettingsPatch}, an absent field
- * has its default. An unmonitored cluster has no fields. The command line and the nodes both validate a declaration here, by the rules of
- * {@code cluster configure}.
+ * The schema {@code Declaration} of {@code openapi.yaml}: all settings of a cluster. Unlike in a {@link SettingsPatch},
+ * an absent field has its default. An unmonitored cluster has no fields. The command line and the nodes both validate a
+ * declaration here, by the rules of {@code cluster configure}.
  */
 public final class Declaration {
 
     /**
-     * The JSON fields of a declaration: {@code servers}, and each setting of a {@link SettingsPatch}. It has no fields that add or remove
-     * servers, because it lists all of them.
+     * The JSON fields of a declaration: {@code servers}, and each setting of a {@link SettingsPatch}. It has no fields
+     * that add or remove servers, because it lists all of them.
      */
     static final List<String> FIELDS = Stream.concat(
                     Stream.of("servers"), SettingsPatch.FIELDS.stream().filter(field -> !List.of(
@@ -37,7 +37,8 @@ public final class Declaration {
     private Declaration() {}
 
     /**
-     * Returns the form in which equal settings have equal JSON: sorted servers, and no field that has its default. Any thread may call it.
+     * Returns the form in which equal settings have equal JSON: sorted servers, and no field that has its default. Any
+     * thread may call it.
      *
      * @throws IllegalArgumentException with one line about the first invalid field
      */
@@ -63,7 +64,10 @@ public final class Declaration {
         return new SettingsPatch(declaration, servers).applyTo(null, servers.get(0));
     }
 
-    /** The cluster as it would be registered, before its automatic failover is enabled. For checks only: it has no keys and no revision. */
+    /**
+     * The cluster as it would be registered, before its automatic failover is enabled. For checks only: it has no keys
+     * and no revision.
+     */
     static RegisteredCluster cluster(String alias, HostPort master, ClusterSettings declared) {
         FailoverPolicy wanted = declared.policy();
         return new RegisteredCluster(

@@ -28,7 +28,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** {@code POST /v1/clusters/{alias}/doctor}. Like a dry run, it needs the role {@code write}, because it uses the admin login; with a declaration, the role {@code admin}. */
+/**
+ * {@code POST /v1/clusters/{alias}/doctor}. Like a dry run, it needs the role {@code write}, because it uses the admin
+ * login; with a declaration, the role {@code admin}.
+ */
 public record DoctorApi(LocalNode node, LiveController controller) {
 
     public void addTo(Router router) {

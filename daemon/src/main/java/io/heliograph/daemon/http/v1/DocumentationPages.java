@@ -17,8 +17,8 @@ import org.commonmark.parser.Parser;
 import org.commonmark.renderer.html.HtmlRenderer;
 
 /**
- * Serves the documentation of this version under {@code /docs}, so that a runbook is at hand without the internet, a quorum or a token. A
- * browser gets HTML, and any other client the Markdown.
+ * Serves the documentation of this version under {@code /docs}, so that a runbook is at hand without the internet, a
+ * quorum or a token. A browser gets HTML, and any other client the Markdown.
  *
  * <p>Threads: any.
  */

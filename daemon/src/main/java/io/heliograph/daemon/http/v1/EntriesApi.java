@@ -129,8 +129,8 @@ public final class EntriesApi {
     }
 
     /**
-     * Limits the size of plain entries and the number of clusters: every node keeps them in memory, several times while it writes a
-     * snapshot. New masters of known clusters are never rejected.
+     * Limits the size of plain entries and the number of clusters: every node keeps them in memory, several times while
+     * it writes a snapshot. New masters of known clusters are never rejected.
      */
     static void checkSpace(LocalNode node, int characters) {
         long max = Runtime.getRuntime().maxMemory() / MEMORY_PARTS;

@@ -21,8 +21,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * {@code /v1/epoch}: shows the epoch of the group and those in this node's stores, and raises the group's. Raising it above a
- * store's epoch ends the fencing by revisions of an earlier group. {@code /v1/stores/{store}/adopt}: takes ownership of a store of another group.
+ * {@code /v1/epoch}: shows the epoch of the group and those in this node's stores, and raises the group's. Raising it
+ * above a store's epoch ends the fencing by revisions of an earlier group. {@code /v1/stores/{store}/adopt}: takes
+ * ownership of a store of another group.
  */
 public record EpochApi(LocalNode node, StoreEpochs epochs, WriteService service, WriteHandler writes) {
 

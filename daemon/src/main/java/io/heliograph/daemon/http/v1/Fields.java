@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Parses the fields that the requests about clusters have in common. Each method throws {@link HttpProblem} 400 for a bad value. */
+/**
+ * Parses the fields that the requests about clusters have in common. Each method throws {@link HttpProblem} 400 for a
+ * bad value.
+ */
 final class Fields {
 
     private Fields() {}

@@ -29,9 +29,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * A one-line summary of the most severe current problem. The web page, {@code heliograph status} and its monitoring check all show it.
+ * A one-line summary of the most severe current problem. The web page, {@code heliograph status} and its monitoring
+ * check all show it.
  *
- * @param worst the most severe kind of problem, with the clusters, nodes or stores that have it; a summary if there is no problem
+ * @param worst the most severe kind of problem, with the clusters, nodes or stores that have it; a summary if there is
+ *     no problem
  * @param others the other kinds of problems, in short; empty if there are none
  * @param problems each one, the worst first
  */
@@ -336,7 +338,10 @@ record Headline(Statement worst, String others, List<Statement> problems) {
         }
     }
 
-    /** The first word of a condition is its subject, as in {@code dc1/certificate}. A newer node can have unknown conditions. */
+    /**
+     * The first word of a condition is its subject, as in {@code dc1/certificate}. A newer node can have unknown
+     * conditions.
+     */
     private static Problem ofWarning(String id, JsonNode warning) {
         String condition = warning.path("condition").asText();
         Kind kind = Stream.of(Kind.values())

@@ -23,7 +23,8 @@ record OldMaster(String cluster, HostPort named, HostPort master, long sinceMill
     /**
      * Finds them in the history, the oldest first.
      *
-     * @param held the revision of a cluster that the store holds; {@link Revision#NONE} if that is unknown, or the store is current
+     * @param held the revision of a cluster that the store holds; {@link Revision#NONE} if that is unknown, or the
+     *     store is current
      */
     static List<OldMaster> find(ReplicatedState state, Function<RegisteredCluster, Revision> held) {
         List<OldMaster> found = new ArrayList<>();

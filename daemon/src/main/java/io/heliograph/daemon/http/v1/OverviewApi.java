@@ -32,8 +32,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code GET /v1/overview}: one row for each cluster, problems first, with every verdict that the web page shows. The node searches,
- * sorts and limits the rows, so that the response stays small however many clusters there are.
+ * {@code GET /v1/overview}: one row for each cluster, problems first, with every verdict that the web page shows. The
+ * node searches, sorts and limits the rows, so that the response stays small however many clusters there are.
  */
 public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, LiveController controller) {
 
@@ -96,7 +96,8 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, Li
 
     /**
      * @param status an item of {@code GET /v1/nodes}
-     * @param isComparable whether the responding node has a quorum; otherwise, the revision that it compares with can be obsolete
+     * @param isComparable whether the responding node has a quorum; otherwise, the revision that it compares with can
+     *     be obsolete
      */
     private record Member(JsonNode status, List<Store> stores, boolean isComparable) {
 

@@ -24,7 +24,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Pauses and resumes automatic failover, for all clusters or for one, and puts servers into maintenance. Each of these expires. Also releases the failovers that wait for the group's limit. */
+/**
+ * Pauses and resumes automatic failover, for all clusters or for one, and puts servers into maintenance. Each of these
+ * expires. Also releases the failovers that wait for the group's limit.
+ */
 public record PausesApi(LocalNode node, WriteService service, WriteHandler writes, ClusterJson json, DryRuns dryRuns) {
 
     private static final Duration SHORTEST = Duration.ofMinutes(1);
@@ -104,7 +107,10 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
                 .thenApply(response -> response.withField("released", Json.array(held)));
     }
 
-    /** Lets a script stop a semi-sync replica right after its maintenance begins. After the timeout, the readiness warns instead. */
+    /**
+     * Lets a script stop a semi-sync replica right after its maintenance begins. After the timeout, the readiness warns
+     * instead.
+     */
     private CompletableFuture<Boolean> awaitExclusion(String alias, @Nullable HostPort server) {
         long end = System.nanoTime() + EXCLUSION_TIMEOUT.toNanos();
         return Polling.await(

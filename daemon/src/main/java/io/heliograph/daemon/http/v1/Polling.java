@@ -10,7 +10,8 @@ final class Polling {
     private Polling() {}
 
     /**
-     * Completes with true as soon as the condition holds, or with false after the deadline. The caller's thread runs the first check.
+     * Completes with true as soon as the condition holds, or with false after the deadline. The caller's thread runs
+     * the first check.
      *
      * @param endNanos the deadline, by {@link System#nanoTime}
      */

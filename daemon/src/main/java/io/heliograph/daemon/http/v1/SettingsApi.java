@@ -43,8 +43,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sets clusters up: {@code cluster add}, {@code cluster configure} and {@code acknowledge}. Adding and configuring are idempotent, so that
- * configuration management can repeat them: neither changes the master of a registered cluster, nor ends a cooldown.
+ * Sets clusters up: {@code cluster add}, {@code cluster configure} and {@code acknowledge}. Adding and configuring are
+ * idempotent, so that configuration management can repeat them: neither changes the master of a registered cluster, nor
+ * ends a cooldown.
  */
 public record SettingsApi(
         LocalNode node,
@@ -97,13 +98,16 @@ public record SettingsApi(
         });
     }
 
-    /** @param settings checks and returns them, whenever the cluster is about to be created; null for an unmonitored one */
+    /**
+     * @param settings checks and returns them, whenever the cluster is about to be created; null for an unmonitored one
+     */
     record NewCluster(
             String alias, HostPort master, boolean unresolvedOk, Supplier<@Nullable ClusterSettings> settings) {}
 
     /**
-     * Registers a new cluster together with its settings, as one command. A second command is needed only to enable automatic failover, or to change a
-     * cluster that exists. If the cluster is removed between the two, it is registered again.
+     * Registers a new cluster together with its settings, as one command. A second command is needed only to enable
+     * automatic failover, or to change a cluster that exists. If the cluster is removed between the two, it is
+     * registered again.
      *
      * @param change of the second command; null for none
      * @param prober see {@link #apply}
@@ -196,7 +200,10 @@ public record SettingsApi(
         return write(request, cluster.alias(), () -> apply(cluster, patch));
     }
 
-    /** Commits the new settings as one command. Checks the servers only if the change concerns them, so a repetition needs none to be up. */
+    /**
+     * Commits the new settings as one command. Checks the servers only if the change concerns them, so a repetition
+     * needs none to be up.
+     */
     WriteOutcome apply(RegisteredCluster cluster, SettingsPatch patch) {
         return apply(cluster, patch, next -> probe(cluster.alias(), next.kind(), next.servers()));
     }
@@ -233,7 +240,8 @@ public record SettingsApi(
     }
 
     /**
-     * Warns of each new data centre that has neither a node nor a server of another cluster. That is no error, because a data centre needs no node.
+     * Warns of each new data centre that has neither a node nor a server of another cluster. That is no error, because
+     * a data centre needs no node.
      *
      * @param before null for a cluster that was not monitored
      */
@@ -306,7 +314,10 @@ public record SettingsApi(
         }
     }
 
-    /** Warns if this node has no login, if it cannot log in to any server, or if its account accepts the password from any host. */
+    /**
+     * Warns if this node has no login, if it cannot log in to any server, or if its account accepts the password from
+     * any host.
+     */
     private List<String> loginWarnings(String alias, ClusterSettings settings, Collection<ProbeResult> probes) {
         if (!controller.kinds().contains(settings.kind())) {
             return List.of("node " + node.id() + " cannot monitor these servers: set topology."

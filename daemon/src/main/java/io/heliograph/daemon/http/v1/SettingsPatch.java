@@ -22,10 +22,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that one request changes. Whatever the request does not name keeps its value, so applying a patch twice has the effect of
- * applying it once.
+ * The settings that one request changes. Whatever the request does not name keeps its value, so applying a patch twice
+ * has the effect of applying it once.
  *
- * @param body the JSON body of the request. The patch reads the fields in {@link #FIELDS}; the caller has rejected unknown ones
+ * @param body the JSON body of the request. The patch reads the fields in {@link #FIELDS}; the caller has rejected
+ *     unknown ones
  * @param added servers to monitor in addition to the current ones
  */
 record SettingsPatch(ObjectNode body, List<HostPort> added) {
@@ -65,7 +66,8 @@ record SettingsPatch(ObjectNode body, List<HostPort> added) {
     }
 
     /**
-     * Returns the new settings. If automatic failover stays on, they keep the semi-sync settings that were verified before.
+     * Returns the new settings. If automatic failover stays on, they keep the semi-sync settings that were verified
+     * before.
      *
      * @param current null for an unmonitored cluster
      * @return null if the cluster is not to be monitored

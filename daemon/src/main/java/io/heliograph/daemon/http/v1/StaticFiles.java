@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The web page, the documentation and the OpenAPI document. They hold no secrets and need no token: the page gets its data from
- * {@code /v1}, with the user's token. The page's files refer to each other by relative URLs, so that it works behind a
- * path prefix.
+ * The web page, the documentation and the OpenAPI document. They hold no secrets and need no token: the page gets its
+ * data from {@code /v1}, with the user's token. The page's files refer to each other by relative URLs, so that it works
+ * behind a path prefix.
  */
 public final class StaticFiles {
 

@@ -50,7 +50,10 @@ public final class FakeDatabase implements AutoCloseable {
     /** Client that has READ ONLY ADMIN; empty for none. */
     public volatile String privilegedClient = "";
 
-    /** The message with which every login is rejected: error 1130 if it begins with "Host", otherwise 1045; empty for none. */
+    /**
+     * The message with which every login is rejected: error 1130 if it begins with "Host", otherwise 1045; empty for
+     * none.
+     */
     public volatile String denial = "";
     /** The address that its replicas connect from; empty to list none. Only 127.0.0.1 has a replication account. */
     public volatile String replicaHost = "";

@@ -36,7 +36,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Whatever a database server sends costs this node bounded resources, and does not delay the probes of other servers. */
+/**
+ * Whatever a database server sends costs this node bounded resources, and does not delay the probes of other servers.
+ */
 class HostileServerTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -145,7 +147,9 @@ class HostileServerTest {
         server.close();
     }
 
-    /** Sends the first bytes when the client has sent something, if it must speak first, and then repeats the others. */
+    /**
+     * Sends the first bytes when the client has sent something, if it must speak first, and then repeats the others.
+     */
     private void respond(byte[] first, byte[] repeated, boolean waits) {
         Thread thread = new Thread(() -> {
             while (!server.isClosed()) {

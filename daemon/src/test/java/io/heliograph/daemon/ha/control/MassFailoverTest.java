@@ -31,7 +31,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A leader whose masters all die at once. Each of its barriers and locked reads takes a tick; all nodes see what it sees. */
+/**
+ * A leader whose masters all die at once. Each of its barriers and locked reads takes a tick; all nodes see what it
+ * sees.
+ */
 @Tag("ha")
 class MassFailoverTest {
 

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A busy node probes masters first, so the results of the replicas are the first to expire. Unless a test says otherwise, all nodes see what the leader sees. */
+/**
+ * A busy node probes masters first, so the results of the replicas are the first to expire. Unless a test says
+ * otherwise, all nodes see what the leader sees.
+ */
 class OverloadTest {
 
     private static final HostPort MASTER = new HostPort("db1", 3306);

@@ -114,7 +114,9 @@ class ProbeSchedulerTest {
         assertThat(result(DB2).state()).isEqualTo(State.FAILED);
     }
 
-    /** A cloned virtual machine, or two servers with the same {@code server_id}. Merging them would hide a promotion. */
+    /**
+     * A cloned virtual machine, or two servers with the same {@code server_id}. Merging them would hide a promotion.
+     */
     @Test
     void when_two_servers_have_the_same_identity_then_each_keeps_its_role() {
         answer("db2", true, "1", "second");

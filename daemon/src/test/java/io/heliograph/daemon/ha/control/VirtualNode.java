@@ -36,7 +36,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
-/** A real controller and state machine in virtual time. Commits succeed at once, and the test answers all other calls. */
+/**
+ * A real controller and state machine in virtual time. Commits succeed at once, and the test answers all other calls.
+ */
 final class VirtualNode {
 
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
@@ -114,7 +116,9 @@ final class VirtualNode {
         return wakeAt == null && pending.isEmpty();
     }
 
-    /** Registers and monitors a cluster whose master is the first server. The controller learns of it in the next step. */
+    /**
+     * Registers and monitors a cluster whose master is the first server. The controller learns of it in the next step.
+     */
     void add(String alias, Monitoring.Kind kind, List<HostPort> servers) {
         commit(setMaster(alias, servers.get(0)));
         commit(new Command.ConfigureCluster(

@@ -9,7 +9,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Incidents that resemble a promotion, and in which the published master must stay. No hook is called unless the test does so. */
+/**
+ * Incidents that resemble a promotion, and in which the published master must stay. No hook is called unless the test
+ * does so.
+ */
 @Tag("ha")
 class AccidentScenarioTest extends OtherToolsScenario {
 

@@ -246,7 +246,10 @@ final class Accidents {
         });
     }
 
-    /** The backup is a snapshot of the volume, or is loaded into a new installation. PostgreSQL may recover from its archive. */
+    /**
+     * The backup is a snapshot of the volume, or is loaded into a new installation. PostgreSQL may recover from its
+     * archive.
+     */
     private void restoreLater(SimServer server, long millis) {
         Backup backup = server.backUp();
         later(millis, () -> {

@@ -6,8 +6,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The applications of all data centres. They connect to the master that their own data centre's store names, and keep a connection until it
- * fails, however long ago the store named another server.
+ * The applications of all data centres. They connect to the master that their own data centre's store names, and keep a
+ * connection until it fails, however long ago the store named another server.
  */
 final class Applications {
 

@@ -233,7 +233,9 @@ class CandidateScenarioTest extends Scenario {
         assertThat(ready().candidates()).containsExactly(db2.address());
     }
 
-    /** Excludes db2 by a write that may be errant. The only candidate is then the last server, which lags by this much. */
+    /**
+     * Excludes db2 by a write that may be errant. The only candidate is then the last server, which lags by this much.
+     */
     private void leaveOnlyALaggingCandidate(long lagMillis) {
         assertThat(db2.writeAsAdmin(transaction -> {})).isTrue();
         last.setReceiveLag(lagMillis);

@@ -555,7 +555,9 @@ class DetectionScenarioTest extends OtherToolsScenario {
         assertThat(sim.status().condition()).isIn(Condition.UNCONFIRMED_PROMOTION, Condition.STALE_WRITABLE_SERVER);
     }
 
-    /** Its new timeline proves that it was promoted. The other databases cannot tell it from one that lost its source. */
+    /**
+     * Its new timeline proves that it was promoted. The other databases cannot tell it from one that lost its source.
+     */
     @ParameterizedTest
     @ValueSource(strings = POSTGRESQL)
     void when_the_replica_of_a_pair_is_restarted_for_its_promotion_then_it_is_published(String version) {

@@ -13,9 +13,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Checks S7 against the servers' real transactions, which stay distinct when their GTIDs are reused: a rebuild erases none that exists nowhere else, unless
- * it was saved, or the operator has chosen to discard it. It erases no master, no member of the semi-sync set and no writable server, and an automatic
- * one erases no write that an application was told of. An erased server is neither promoted nor copied.
+ * Checks S7 against the servers' real transactions, which stay distinct when their GTIDs are reused: a rebuild erases
+ * none that exists nowhere else, unless it was saved, or the operator has chosen to discard it. It erases no master, no
+ * member of the semi-sync set and no writable server, and an automatic one erases no write that an application was told
+ * of. An erased server is neither promoted nor copied.
  *
  * <p>The one exemption is that of {@link Safety#hasReusedGtids}.
  */
@@ -26,7 +27,10 @@ final class Erasures {
     private final Set<Transaction> acknowledged = new HashSet<>();
     private final Set<SimServer> erased = new HashSet<>();
 
-    /** The masters that a lossless failover has replaced, and that have not been erased, promoted or touched by the operator since. */
+    /**
+     * The masters that a lossless failover has replaced, and that have not been erased, promoted or touched by the
+     * operator since.
+     */
     private final Set<SimServer> replacedWithoutLoss = new HashSet<>();
 
     private int count;

@@ -163,7 +163,10 @@ final class Faults {
         }
     }
 
-    /** A replica restarts with the id of another server, as after copying an option file. In half of the cases, that lasts. */
+    /**
+     * A replica restarts with the id of another server, as after copying an option file. In half of the cases, that
+     * lasts.
+     */
     void duplicateId() {
         SimServer server = any(sim.servers.all());
         SimServer twin =
@@ -308,7 +311,9 @@ final class Faults {
         return () -> victims.forEach(each -> sim.after(random.nextLong(3_000), () -> start(each)));
     }
 
-    /** The operator turns durability off, and the master or all servers crash. The settings last until {@link #endAll}. */
+    /**
+     * The operator turns durability off, and the master or all servers crash. The settings last until {@link #endAll}.
+     */
     private Runnable crashWithoutDurability() {
         boolean truncates = sim.master().isMariaDb() && random.nextBoolean();
         List<SimServer> victims = random.nextBoolean() ? sim.servers.all() : List.of(sim.master());
@@ -350,7 +355,9 @@ final class Faults {
         }
     }
 
-    /** The replicas lag, and the master dies. Just before or after that, the operator stops or restarts their threads. */
+    /**
+     * The replicas lag, and the master dies. Just before or after that, the operator stops or restarts their threads.
+     */
     private Runnable touchReplicasAsMasterDies() {
         SimServer master = sim.master();
         long deathMillis = 1_500;

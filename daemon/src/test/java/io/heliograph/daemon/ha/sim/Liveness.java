@@ -22,39 +22,42 @@ import java.util.stream.Stream;
  * Checks the liveness properties. Each check advances the simulation.
  *
  * <dl>
- *   <dt>L1<dd>If readiness says <i>ready</i> and only the master fails, a candidate that it has listed accepts writes within the documented
- *       time, under any leader, unless a hook vetoes. If it says <i>blocked</i>, and only the master fails, no automatic failover starts.
- *   <dt>L2<dd>A cluster that has no writable master, or is not protected, shows the cause. An operator who runs its command, or repairs the
- *       server that it names, ends that state.
- *   <dt>L3<dd>When faults, pauses and maintenance have ended, the cluster becomes protected again without any command, and every server
- *       has the settings of its role.
+ *   <dt>L1<dd>If readiness says <i>ready</i> and only the master fails, a candidate that it has listed accepts writes
+ *       within the documented time, under any leader, unless a hook vetoes. If it says <i>blocked</i>, and only the
+ *       master fails, no automatic failover starts.
+ *   <dt>L2<dd>A cluster that has no writable master, or is not protected, shows the cause. An operator who runs its
+ *       command, or repairs the server that it names, ends that state.
+ *   <dt>L3<dd>When faults, pauses and maintenance have ended, the cluster becomes protected again without any command,
+ *       and every server has the settings of its role.
  * </dl>
  *
  * <h2>Exemptions, each only while the product shows its warning</h2>
  *
  * <ol>
- *   <li>L1 accepts a blocked failover after the warning that a semi-sync replica "cannot pass transactions on", or that it or the only candidates
- *       must first catch up.
- *   <li>L1 adds a minute after the warning that a replica "needs 60 s to detect a dead master". After "writes would block", the new master
- *       need only be writable. So it is in a strict cluster whose replicas cannot reach each other: readiness does not know that, and the status
- *       must say {@code writes-blocked} afterwards.
- *   <li>A failover may start despite <i>blocked</i> if the blocker says that a candidate can catch up from its intermediate master.
- *   <li>L3 accepts the condition {@code acks-at-startup}, and a readiness that is blocked by the cluster's own settings.
- *   <li>Before L3, the operator runs the commands that the status prints, such as the one that ends a cooldown. See {@link
- *       SimOperator#repairServers} for the servers that the operator repairs; each must have a condition.
+ *   <li>L1 accepts a blocked failover after the warning that a semi-sync replica "cannot pass transactions on", or that
+ *       it or the only candidates must first catch up.
+ *   <li>L1 adds a minute after the warning that a replica "needs 60 s to detect a dead master". After "writes would
+ *       block", the new master need only be writable. So it is in a strict cluster whose replicas cannot reach each
+ *       other: readiness does not know that, and the status must say {@code writes-blocked} afterwards.
+ *   <li>A failover may start despite <i>blocked</i> if the blocker says that a candidate can catch up from its
+ *       intermediate master.
+ *   <li>L3 accepts the condition {@code acks-at-startup}, and a readiness that is blocked by the cluster's own
+ *       settings.
+ *   <li>Before L3, the operator runs the commands that the status prints, such as the one that ends a cooldown. See
+ *       {@link SimOperator#repairServers} for the servers that the operator repairs; each must have a condition.
  * </ol>
  *
  * <h2>Times that the documentation names</h2>
  *
  * <ol>
  *   <li>L1 and L2 add the time of the hooks, and a longer failover delay. L1 adds both again after an election.
- *   <li>L1 adds the time until a new master without ACKs commits alone, or falls back by its own timeout, and the receive lag of a slow
- *       semi-sync replica, which delays every commit.
- *   <li>L1 is not checked while a statement whose response was lost is still timing out, nor in the ten seconds that readiness needs to
- *       notice a blocked applier or receiver.
- *   <li>L2 needs a command only while some server that may be promoted is healthy. A command may lead to another one. While the status says
- *       {@code unreachable-master}, it waits for a replica that has restarted with the default net timeout. It also waits for a hook that is running, and for a
- *       failover that the status announces.
+ *   <li>L1 adds the time until a new master without ACKs commits alone, or falls back by its own timeout, and the
+ *       receive lag of a slow semi-sync replica, which delays every commit.
+ *   <li>L1 is not checked while a statement whose response was lost is still timing out, nor in the ten seconds that
+ *       readiness needs to notice a blocked applier or receiver.
+ *   <li>L2 needs a command only while some server that may be promoted is healthy. A command may lead to another one.
+ *       While the status says {@code unreachable-master}, it waits for a replica that has restarted with the default
+ *       net timeout. It also waits for a hook that is running, and for a failover that the status announces.
  * </ol>
  */
 final class Liveness {
@@ -207,7 +210,10 @@ final class Liveness {
                 "L1: a failover has started, although readiness said blocked");
     }
 
-    /** A rebuild that has erased nothing fails when it stays blocked, and returns its server to service. Its timeline must say so. */
+    /**
+     * A rebuild that has erased nothing fails when it stays blocked, and returns its server to service. Its timeline
+     * must say so.
+     */
     private boolean isLiftedByFailedRebuild(Blocker blocker) {
         if (blocker.kind() != Blocker.Kind.OUT_OF_SERVICE) {
             return false;

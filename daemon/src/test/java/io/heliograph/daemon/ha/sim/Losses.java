@@ -13,8 +13,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Checks that a reported loss is never below the real one (S2). It compares each failover's report with all acknowledged writes of the old master
- * that the new one lacks, whether any node could see them or not, and also those after the promotion.
+ * Checks that a reported loss is never below the real one (S2). It compares each failover's report with all
+ * acknowledged writes of the old master that the new one lacks, whether any node could see them or not, and also those
+ * after the promotion.
  */
 final class Losses {
 

@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Which hosts can exchange packets. Each data centre has a node and an application. Partitions overlap, and heal one by one. */
+/**
+ * Which hosts can exchange packets. Each data centre has a node and an application. Partitions overlap, and heal one by
+ * one.
+ */
 final class Network {
 
     static final int DATA_CENTRES = 3;
@@ -42,7 +45,10 @@ final class Network {
         return cuts[from][to] == 0;
     }
 
-    /** Drops the packets of one direction, so that a statement can arrive without its response. Returns the action that heals this. */
+    /**
+     * Drops the packets of one direction, so that a statement can arrive without its response. Returns the action that
+     * heals this.
+     */
     Runnable cutOneWay(int from, int to) {
         cuts[from][to]++;
         return () -> cuts[from][to]--;

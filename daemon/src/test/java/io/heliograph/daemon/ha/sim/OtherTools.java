@@ -10,8 +10,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What another failover tool, its hooks and the operators do to a cluster that Heliograph only monitors. Each method tells {@link
- * Promotions} what was meant. Some client writes to every writable server, published or not.
+ * What another failover tool, its hooks and the operators do to a cluster that Heliograph only monitors. Each method
+ * tells {@link Promotions} what was meant. Some client writes to every writable server, published or not.
  */
 final class OtherTools {
 

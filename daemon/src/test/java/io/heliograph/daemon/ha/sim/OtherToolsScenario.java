@@ -2,7 +2,10 @@ package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.daemon.ha.sim.SimServer.Backup;
 
-/** A scripted run of a cluster that {@link OtherTools} manage. {@link Promotions} checks S5 throughout. Times are in seconds. */
+/**
+ * A scripted run of a cluster that {@link OtherTools} manage. {@link Promotions} checks S5 throughout. Times are in
+ * seconds.
+ */
 abstract class OtherToolsScenario {
 
     static final String MARIADB = SimServer.MARIADB;

@@ -10,9 +10,10 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * One random history of a cluster that Heliograph only monitors. {@link Accidents} strike it, and another failover tool works in steps,
- * from any side of a partition, with hooks that are late or missing. {@link Promotions} checks S5 throughout. In the end the operators
- * repair everything: the tool's master must be published then, and so must the next one, within {@link #SOON_MILLIS}.
+ * One random history of a cluster that Heliograph only monitors. {@link Accidents} strike it, and another failover tool
+ * works in steps, from any side of a partition, with hooks that are late or missing. {@link Promotions} checks S5
+ * throughout. In the end the operators repair everything: the tool's master must be published then, and so must the
+ * next one, within {@link #SOON_MILLIS}.
  *
  * <h2>Exemptions</h2>
  *
@@ -20,7 +21,8 @@ import java.util.SplittableRandom;
  *
  * <ol>
  *   <li>{@code acknowledge --server}, if the tool's master is published, and the condition asks which data to keep.
- *   <li>{@code publish}, if the tool's master had lost data, lacked transactions of another server, is not monitored, or is PostgreSQL.
+ *   <li>{@code publish}, if the tool's master had lost data, lacked transactions of another server, is not monitored,
+ *       or is PostgreSQL.
  * </ol>
  */
 final class PromotionHistory {
@@ -43,7 +45,9 @@ final class PromotionHistory {
     private final OtherTools tools;
     private final Accidents accidents;
 
-    /** For each promotion that was still the last one after {@link #SOON_MILLIS}, whether it had been published by then. */
+    /**
+     * For each promotion that was still the last one after {@link #SOON_MILLIS}, whether it had been published by then.
+     */
     private final List<Boolean> outcomes = new ArrayList<>();
 
     PromotionHistory(long seed) {

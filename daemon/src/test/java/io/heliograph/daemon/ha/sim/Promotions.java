@@ -13,25 +13,31 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks S5 for a cluster that {@link OtherTools} manage: the nodes publish only a server that was promoted, that has not lost its data
- * since, and that was not promoted before the published one. They return to a virtual address that leads to the published server.
+ * Checks S5 for a cluster that {@link OtherTools} manage: the nodes publish only a server that was promoted, that has
+ * not lost its data since, and that was not promoted before the published one. They return to a virtual address that
+ * leads to the published server.
  *
  * <h2>Exemptions</h2>
  *
  * {@code docs/reference/topology.md} lists them as limits.
  *
  * <ol>
- *   <li>A replica that an operator makes writable counts as promoted until all nodes have reached it and the writable master for one
- *       probe interval and {@link #DECISION_MILLIS}. {@link Accidents} make no such replica while the master is down or read-only.
- *   <li>A hook is trusted if the server that it reports lacks only the master's last transactions ({@link #RECENT_MILLIS}, {@link
- *       #MEMBER_MILLIS}); or, unless the master is healthy, only so many of those that another replica has.
- *   <li>A point-in-time recovery of PostgreSQL begins a timeline, as a promotion does. It counts as a writable replica in both cases.
- *   <li>A promoted server may be published for {@link #DECISION_MILLIS} after it has lost its data. The master's condition then says so.
+ *   <li>A replica that an operator makes writable counts as promoted until all nodes have reached it and the writable
+ *       master for one probe interval and {@link #DECISION_MILLIS}. {@link Accidents} make no such replica while the
+ *       master is down or read-only.
+ *   <li>A hook is trusted if the server that it reports lacks only the master's last transactions
+ *       ({@link #RECENT_MILLIS}, {@link #MEMBER_MILLIS}); or, unless the master is healthy, only so many of those that
+ *       another replica has.
+ *   <li>A point-in-time recovery of PostgreSQL begins a timeline, as a promotion does. It counts as a writable replica
+ *       in both cases.
+ *   <li>A promoted server may be published for {@link #DECISION_MILLIS} after it has lost its data. The master's
+ *       condition then says so.
  *   <li>{@link Accidents} duplicate no id of an unmonitored server, nor of one that has started in the same second.
  * </ol>
  *
- * <p>Two more servers count as promoted, and the product warns of neither: the tool's candidate, if it has its data and an accident makes it
- * writable before the tool does; and the server from which the operators have rebuilt all others at the end of a history.
+ * <p>Two more servers count as promoted, and the product warns of neither: the tool's candidate, if it has its data and
+ * an accident makes it writable before the tool does; and the server from which the operators have rebuilt all others
+ * at the end of a history.
  */
 final class Promotions {
 
@@ -46,7 +52,10 @@ final class Promotions {
     /** A reported server may lack the transactions of this time. */
     private static final long RECENT_MILLIS = 20_000;
 
-    /** The same if the master was demoted, or the server has a new timeline: a detached replica stays a member for a minute. */
+    /**
+     * The same if the master was demoted, or the server has a new timeline: a detached replica stays a member for a
+     * minute.
+     */
     private static final long MEMBER_MILLIS = 70_000;
 
     private static final long RETURN_MILLIS = 30_000;

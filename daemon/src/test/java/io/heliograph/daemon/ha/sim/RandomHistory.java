@@ -13,8 +13,9 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
 /**
- * One random history: a cluster, and the episodes of its {@link Profile}. In each, faults overlap; then most of them end, and the cluster must recover, and must
- * survive the failure of its master if it says so; then all of them end, and it must converge. Last, only the nodes have faults.
+ * One random history: a cluster, and the episodes of its {@link Profile}. In each, faults overlap; then most of them
+ * end, and the cluster must recover, and must survive the failure of its master if it says so; then all of them end,
+ * and it must converge. Last, only the nodes have faults.
  */
 final class RandomHistory {
 

@@ -12,7 +12,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Acknowledged writes that are only in relay logs. Each scenario begins after a failover, with {@code db1} still dead. */
+/**
+ * Acknowledged writes that are only in relay logs. Each scenario begins after a failover, with {@code db1} still dead.
+ */
 class RelayLogScenarioTest extends Scenario {
     private SimServer db3;
 

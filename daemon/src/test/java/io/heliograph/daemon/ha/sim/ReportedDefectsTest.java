@@ -500,7 +500,10 @@ class ReportedDefectsTest extends Scenario {
         assertThat(db3.replicatesFrom(db2)).isTrue();
     }
 
-    /** Promotes the last server, whose replication is stopped, while the master's final transactions wait in db2's relay log. */
+    /**
+     * Promotes the last server, whose replication is stopped, while the master's final transactions wait in db2's relay
+     * log.
+     */
     private void failOverToStoppedReplica() {
         sim.run(500);
         db1.kill();

@@ -22,28 +22,33 @@ import org.jspecify.annotations.Nullable;
  * Checks the safety properties against what really happens on the servers, not against what the controller believes.
  *
  * <dl>
- *   <dt>S1<dd>Heliograph makes no server writable while another one can acknowledge writes, beyond the maximum data loss.
- *   <dt>S2<dd>With semi-sync, no acknowledged write is lost. Otherwise no more than the limit, and the timeline reports the loss.
- *   <dt>S3<dd>Heliograph promotes no server that lacks transactions of a reachable writable server other than the old master, and demotes
- *       no server that an operator has promoted by hand and that is not published yet.
- *   <dt>S4<dd>Outside a reparent, it changes only what it owns. During a pause it starts no failover, but fences a replaced master. A
- *       server in maintenance is neither replaced nor promoted.
- *   <dt>S5<dd>No wrong master is published, regardless of what promoted it. {@link Promotions} checks that for other tools.
+ *   <dt>S1<dd>Heliograph makes no server writable while another one can acknowledge writes, beyond the maximum data
+ *       loss.
+ *   <dt>S2<dd>With semi-sync, no acknowledged write is lost. Otherwise no more than the limit, and the timeline reports
+ *       the loss.
+ *   <dt>S3<dd>Heliograph promotes no server that lacks transactions of a reachable writable server other than the old
+ *       master, and demotes no server that an operator has promoted by hand and that is not published yet.
+ *   <dt>S4<dd>Outside a reparent, it changes only what it owns. During a pause it starts no failover, but fences a
+ *       replaced master. A server in maintenance is neither replaced nor promoted.
+ *   <dt>S5<dd>No wrong master is published, regardless of what promoted it. {@link Promotions} checks that for other
+ *       tools.
  * </dl>
  *
  * <h2>Exemptions, each with the warning that the product must show</h2>
  *
  * <ol>
  *   <li>A manual or forced failover may lose writes. Its timeline must report the loss.
- *   <li>An isolated asynchronous master that neither a hook nor a node fences may keep acknowledging writes. Readiness and the timeline
- *       must say "not fenced".
- *   <li>The maximum data loss does not count the writes that a master acknowledges while no node of the quorum reaches it. The timeline must
- *       report a loss; {@link Losses} checks its size.
- *   <li>After a restore, or a promotion or publication by hand, the old master is not fenced. If the operator promotes two servers, the earlier
- *       one may be published, provided that it has every acknowledged write. {@link Warnings}: every other writable server has a condition.
- *   <li>Writes are not protected after the operator has turned semi-sync off. {@link Warnings}: readiness is blocked, with a condition.
- *   <li>Replicas may skip the writes of a server that has the id of another one, if the operator promotes it or writes to it. {@link Warnings}:
- *       such a server has a condition.
+ *   <li>An isolated asynchronous master that neither a hook nor a node fences may keep acknowledging writes. Readiness
+ *       and the timeline must say "not fenced".
+ *   <li>The maximum data loss does not count the writes that a master acknowledges while no node of the quorum reaches
+ *       it. The timeline must report a loss; {@link Losses} checks its size.
+ *   <li>After a restore, or a promotion or publication by hand, the old master is not fenced. If the operator promotes
+ *       two servers, the earlier one may be published, provided that it has every acknowledged write. {@link Warnings}:
+ *       every other writable server has a condition.
+ *   <li>Writes are not protected after the operator has turned semi-sync off. {@link Warnings}: readiness is blocked,
+ *       with a condition.
+ *   <li>Replicas may skip the writes of a server that has the id of another one, if the operator promotes it or writes
+ *       to it. {@link Warnings}: such a server has a condition.
  * </ol>
  *
  * <h2>What no node can know in time</h2>
@@ -51,19 +56,20 @@ import org.jspecify.annotations.Nullable;
  * No warning is possible here. {@code docs/design/reconciler.md} lists these races.
  *
  * <ol>
- *   <li>An asynchronous master that returns writable acknowledges writes until it is fenced. The leader has {@link #FENCE_MILLIS} for
- *       that, counted while it leads, reaches the server, can log in, and no fault delays its statements.
- *   <li>A promotion by hand goes unnoticed for {@link #NOTICE_MILLIS}, and on a server that the leader cannot reach. That of a replaced master
- *       which no leader has seen read-only cannot be told from its return.
- *   <li>A promotion that was sent before the log named another master may still arrive, if no other node has taken the server's lock.
- *       The server then counts as a replaced master.
+ *   <li>An asynchronous master that returns writable acknowledges writes until it is fenced. The leader has
+ *       {@link #FENCE_MILLIS} for that, counted while it leads, reaches the server, can log in, and no fault delays its
+ *       statements.
+ *   <li>A promotion by hand goes unnoticed for {@link #NOTICE_MILLIS}, and on a server that the leader cannot reach.
+ *       That of a replaced master which no leader has seen read-only cannot be told from its return.
+ *   <li>A promotion that was sent before the log named another master may still arrive, if no other node has taken the
+ *       server's lock. The server then counts as a replaced master.
  *   <li>The log has no server ids, so a replica that has been given the id of a server that is down may be promoted.
- *   <li>A master that stops flushing its commits may resume if it crashes before the leader could notice that. The timeline must
- *       report a loss. See {@code docs/risks.md}.
+ *   <li>A master that stops flushing its commits may resume if it crashes before the leader could notice that. The
+ *       timeline must report a loss. See {@code docs/risks.md}.
  *   <li>Pauses and maintenance end by the wall clock of the node that decides.
  *   <li>Binary logs that were purged less than {@link #PURGE_NOTICE_MILLIS} before a repointing may go unnoticed.
- *   <li>A {@code STOP REPLICA} that overlaps with the leader's restart of the receiver may be undone. So may a {@code START REPLICA} that
- *       overlaps with a repointing; that replica must have a condition.
+ *   <li>A {@code STOP REPLICA} that overlaps with the leader's restart of the receiver may be undone. So may a
+ *       {@code START REPLICA} that overlaps with a repointing; that replica must have a condition.
  * </ol>
  */
 final class Safety {
@@ -117,7 +123,10 @@ final class Safety {
     /** Whether the cluster is protected or, if it is strict, has been. */
     private boolean wasProtected;
 
-    /** When the operator stopped replication on each server; no entry if a restart by the leader may have overlapped with that. */
+    /**
+     * When the operator stopped replication on each server; no entry if a restart by the leader may have overlapped
+     * with that.
+     */
     private final Map<SimServer, Long> stoppedByOperator = new HashMap<>();
 
     /** Judges S5 for a cluster that other tools manage; null for any other. */
@@ -151,7 +160,10 @@ final class Safety {
         hasReusedGtids = true;
     }
 
-    /** Whether the operator has let a server with a duplicate id commit, so that servers with equal GTID sets can have different data. */
+    /**
+     * Whether the operator has let a server with a duplicate id commit, so that servers with equal GTID sets can have
+     * different data.
+     */
     boolean hasReusedGtids() {
         return hasReusedGtids;
     }
@@ -407,7 +419,9 @@ final class Safety {
         adopt(server);
     }
 
-    /** The operator replaces a server's data. If its promotion was never published, the operator discards its writes. */
+    /**
+     * The operator replaces a server's data. If its promotion was never published, the operator discards its writes.
+     */
     void onRebuild(SimServer server) {
         if (server == promotedByHand) {
             promotedByHand = null;

@@ -40,7 +40,10 @@ abstract class Scenario {
         sim.run(4_000);
     }
 
-    /** Returns when {@code db2} has replaced {@code db1}, which stays dead, and the cluster is ready for the next failover. */
+    /**
+     * Returns when {@code db2} has replaced {@code db1}, which stays dead, and the cluster is ready for the next
+     * failover.
+     */
     void startWithDb2AsMaster(Setup setup) {
         start(setup);
         sim.operator.prefer(db2);
@@ -136,7 +139,10 @@ abstract class Scenario {
                 .collect(Collectors.joining("\n"));
     }
 
-    /** Applies a fault to the first statement on this server that starts with this text. Returns whether that has happened. */
+    /**
+     * Applies a fault to the first statement on this server that starts with this text. Returns whether that has
+     * happened.
+     */
     BooleanSupplier interfereOnce(SimServer server, String statement, Simulation.Interference fault) {
         boolean[] hasHappened = {false};
         sim.interference = (target, text) -> {

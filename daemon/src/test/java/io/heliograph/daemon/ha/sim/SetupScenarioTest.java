@@ -15,7 +15,10 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Enabling automatic failover on servers that have their default settings. The operator commits the policy, and the leader does the rest. */
+/**
+ * Enabling automatic failover on servers that have their default settings. The operator commits the policy, and the
+ * leader does the rest.
+ */
 class SetupScenarioTest extends Scenario {
 
     private static final String ENABLE = "cluster configure orders --auto-failover";

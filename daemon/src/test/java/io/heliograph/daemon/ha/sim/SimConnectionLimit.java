@@ -3,7 +3,10 @@ package io.heliograph.daemon.ha.sim;
 import io.heliograph.daemon.db.ServerStatus;
 import java.util.Map;
 
-/** The connections that applications hold on a server. The nodes have kept theirs, so a full server refuses only replicas. */
+/**
+ * The connections that applications hold on a server. The nodes have kept theirs, so a full server refuses only
+ * replicas.
+ */
 final class SimConnectionLimit {
 
     static final int MAX = 100;

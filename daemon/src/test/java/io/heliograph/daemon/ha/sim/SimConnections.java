@@ -23,8 +23,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The connections of one node's process to the servers, with the timeouts of {@code DatabaseProbe} and {@code AdminSession}. As with TCP, a
- * statement that was sent during a partition can still arrive after its sender has timed out.
+ * The connections of one node's process to the servers, with the timeouts of {@code DatabaseProbe} and
+ * {@code AdminSession}. As with TCP, a statement that was sent during a partition can still arrive after its sender has
+ * timed out.
  */
 final class SimConnections {
 

@@ -12,7 +12,10 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** One {@link Operation} on a {@link SimServer}, as the statements that {@code MySqlAdmin} sends. It can be abandoned between any two. */
+/**
+ * One {@link Operation} on a {@link SimServer}, as the statements that {@code MySqlAdmin} sends. It can be abandoned
+ * between any two.
+ */
 public final class SimExecution<T> {
 
     private static final long LOCK_WAIT_MILLIS = 1_000;
@@ -308,7 +311,10 @@ public final class SimExecution<T> {
         return waitingSince >= 0;
     }
 
-    /** Runs the next statement, or checks whether the waiting one has returned. Returns the outcome after the last one, or a failure. */
+    /**
+     * Runs the next statement, or checks whether the waiting one has returned. Returns the outcome after the last one,
+     * or a failure.
+     */
     @SuppressWarnings("unchecked") // each operation sets a result of its own type
     public Optional<Outcome<T>> step() {
         if (!server.isRunning() || !server.isLockedBy(session)) {

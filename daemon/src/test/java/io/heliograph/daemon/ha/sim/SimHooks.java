@@ -18,9 +18,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <dl>
  *   <dt>H1<dd>A process runs one hook at a time.
- *   <dt>H2<dd>No master is demoted or replaced before pre-failover has succeeded in that reparent; if forced, before it has ended.
- *   <dt>H3<dd>The last pre-promote of the node that publishes a candidate named it, and has succeeded; in a forced failover, has ended.
- *   <dt>H4<dd>Post-promote names the published master after its promotion, and has ended before a leader completes the reparent.
+ *   <dt>H2<dd>No master is demoted or replaced before pre-failover has succeeded in that reparent; if forced, before it
+ *       has ended.
+ *   <dt>H3<dd>The last pre-promote of the node that publishes a candidate named it, and has succeeded; in a forced
+ *       failover, has ended.
+ *   <dt>H4<dd>Post-promote names the published master after its promotion, and has ended before a leader completes the
+ *       reparent.
  *   <dt>H5<dd>The fence hook runs only in a failover that is under way.
  * </dl>
  */

@@ -14,9 +14,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A model of the Raft log, with what the controller can observe of it: elections, followers that apply late, appends that any node
- * forwards to the leader, outcomes that stay unknown, and a deposed leader that does not know it yet. The Raft simulation of {@code
- * raft-fsm} tests the protocol itself.
+ * A model of the Raft log, with what the controller can observe of it: elections, followers that apply late, appends
+ * that any node forwards to the leader, outcomes that stay unknown, and a deposed leader that does not know it yet. The
+ * Raft simulation of {@code raft-fsm} tests the protocol itself.
  */
 final class SimLog {
 

@@ -32,7 +32,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A Heliograph node: the real {@link Controller} and {@link StateMachine}, in an environment that only carries out effects. */
+/**
+ * A Heliograph node: the real {@link Controller} and {@link StateMachine}, in an environment that only carries out
+ * effects.
+ */
 final class SimNode {
 
     private static final long ASK_TIMEOUT_MILLIS = 1_000;
@@ -437,7 +440,10 @@ final class SimNode {
                     : pending;
         }
 
-        /** Asks every node, as {@code GroupQuery.broadcastToResponsive} does: it waits only for those that responded last time. */
+        /**
+         * Asks every node, as {@code GroupQuery.broadcastToResponsive} does: it waits only for those that responded
+         * last time.
+         */
         private <R> void broadcast(Function<Process, R> request, long timeoutMillis, Consumer<Map<Integer, R>> done) {
             Map<Integer, R> replies = new TreeMap<>();
             Set<SimNode> awaited = new HashSet<>();

@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The clone plugin and the two hooks of a rebuild. A copy outlives the node that has started it, and fails if its recipient restarts, or its donor is
- * lost. {@link Erasures} checks each erasure.
+ * The clone plugin and the two hooks of a rebuild. A copy outlives the node that has started it, and fails if its
+ * recipient restarts, or its donor is lost. {@link Erasures} checks each erasure.
  */
 final class SimRebuilds {
 

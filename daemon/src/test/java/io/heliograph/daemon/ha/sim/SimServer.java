@@ -21,11 +21,12 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A model of one MySQL or MariaDB server with GTID replication, configured as {@code docs/how-to/automatic-failover.md} asks: it starts read-only,
- * with semi-sync off on both sides, and with replication running. The methods are what an application, an operator or a fault can do to it;
- * {@link SimExecution} composes Heliograph's operations from them.
+ * A model of one MySQL or MariaDB server with GTID replication, configured as {@code docs/how-to/automatic-failover.md}
+ * asks: it starts read-only, with semi-sync off on both sides, and with replication running. The methods are what an
+ * application, an operator or a fault can do to it; {@link SimExecution} composes Heliograph's operations from them.
  *
- * <p>It also stands for a PostgreSQL server, which Heliograph only probes. Each transaction then counts as one byte of WAL.
+ * <p>It also stands for a PostgreSQL server, which Heliograph only probes. Each transaction then counts as one byte of
+ * WAL.
  *
  * <p>{@code CrashContract} and {@code RecoveryOptionContract} compare its behaviour after {@link #kill} with real
  * servers. That of {@link #powerOff} is taken from the manuals.
@@ -830,7 +831,10 @@ public final class SimServer {
 
     // ---- statements
 
-    /** Takes the user-level lock on a new connection. Kills the connection that held it, and so ends its pending statement. */
+    /**
+     * Takes the user-level lock on a new connection. Kills the connection that held it, and so ends its pending
+     * statement.
+     */
     public long lock() {
         isReadOnlyPending = false;
         return ++lockOwner;
@@ -852,7 +856,10 @@ public final class SimServer {
         lastCommitTime = servers.now();
     }
 
-    /** Begins {@code set global read_only = 1}. It waits for running commits and statements, and new writes queue behind it. */
+    /**
+     * Begins {@code set global read_only = 1}. It waits for running commits and statements, and new writes queue behind
+     * it.
+     */
     public void beginReadOnly() {
         isReadOnlyPending = isWritable;
         completeCommits();
@@ -867,7 +874,10 @@ public final class SimServer {
         isReadOnlyPending = false;
     }
 
-    /** Closes the connections of applications. MariaDB completes their waiting commits locally; on MySQL they keep waiting. */
+    /**
+     * Closes the connections of applications. MariaDB completes their waiting commits locally; on MySQL they keep
+     * waiting.
+     */
     public void killClients() {
         clientGeneration++;
         hasLongStatement = false;
@@ -1081,8 +1091,8 @@ public final class SimServer {
 
     /**
      * Cuts the power, so that what the operating system has not flushed is lost. That includes the relay log, and the
-     * last commits unless it {@link #flushesCommits}. See the MySQL manual on {@code sync_relay_log}, {@code sync_binlog}
-     * and {@code innodb_flush_log_at_trx_commit}, and the MariaDB manual, "Binlog Group Commit and
+     * last commits unless it {@link #flushesCommits}. See the MySQL manual on {@code sync_relay_log},
+     * {@code sync_binlog} and {@code innodb_flush_log_at_trx_commit}, and the MariaDB manual, "Binlog Group Commit and
      * innodb_flush_log_at_trx_commit". The model loses the same second of both logs; real losses can differ.
      */
     public void powerOff() {
@@ -1219,7 +1229,10 @@ public final class SimServer {
         return missingPrivileges;
     }
 
-    /** New connections get error 1040, and no node can make room, unlike with {@link #connectionLimit}. Open ones keep working. */
+    /**
+     * New connections get error 1040, and no node can make room, unlike with {@link #connectionLimit}. Open ones keep
+     * working.
+     */
     public void setOutOfConnections(boolean isOut) {
         isOutOfConnections = isOut;
     }
@@ -1353,7 +1366,9 @@ public final class SimServer {
         return gtids(listed);
     }
 
-    /** A standby names its primary only while it streams. Start times have microseconds, and so differ between servers. */
+    /**
+     * A standby names its primary only while it streams. Start times have microseconds, and so differ between servers.
+     */
     private ServerStatus postgresStatus(int replicas) {
         SimServer from = receiver == Receiver.CONNECTED ? source : null;
         ServerStatus.Source stream = from == null
@@ -1378,7 +1393,9 @@ public final class SimServer {
                 Map.of());
     }
 
-    /** MariaDB's {@code gtid_current_pos}: the last replicated GTID, unless the server has written a later one itself. */
+    /**
+     * MariaDB's {@code gtid_current_pos}: the last replicated GTID, unless the server has written a later one itself.
+     */
     private @Nullable Transaction currentPosition() {
         Transaction last = binlog.isEmpty() ? null : binlog.get(binlog.size() - 1);
         return last != null && last.origin() == idIndex && (lastApplied == null || last.number() > lastApplied.number())

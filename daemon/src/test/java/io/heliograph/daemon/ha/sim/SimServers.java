@@ -9,7 +9,8 @@ import java.util.Optional;
 import java.util.function.BiPredicate;
 
 /**
- * The {@link SimServer}s of one cluster, their clock and the network between them. Nothing happens unless the caller advances the time.
+ * The {@link SimServer}s of one cluster, their clock and the network between them. Nothing happens unless the caller
+ * advances the time.
  *
  * <pre>{@code
  * SimServers servers = new SimServers();

@@ -23,9 +23,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Three nodes, one cluster and its applications, in virtual time. One queue orders all events, and one seed decides every latency and every
- * election, so that a run can be repeated. {@link Safety} checks its properties at every event, in scripted scenarios as in random
- * histories. A failure is an {@link AssertionError} with the seed and the trace.
+ * Three nodes, one cluster and its applications, in virtual time. One queue orders all events, and one seed decides
+ * every latency and every election, so that a run can be repeated. {@link Safety} checks its properties at every event,
+ * in scripted scenarios as in random histories. A failure is an {@link AssertionError} with the seed and the trace.
  */
 final class Simulation {
 

@@ -10,7 +10,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A master that hangs or is cut off: the replicas notice it from its heartbeats, and a stall below the stall timeout changes nothing. */
+/**
+ * A master that hangs or is cut off: the replicas notice it from its heartbeats, and a stall below the stall timeout
+ * changes nothing.
+ */
 class StallScenarioTest extends Scenario {
 
     /** With the default interval between two probes of a replica. */

@@ -12,9 +12,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Compares the leader's status with the true state of the servers. The status must show the dangers for which {@link Safety} has an exemption,
- * and offer only commands that would be accepted. It may be wrong for {@link #STALE_MILLIS}, while a node cannot probe a running server, and while
- * it says {@code no-monitoring-quorum} because the nodes cannot query each other.
+ * Compares the leader's status with the true state of the servers. The status must show the dangers for which
+ * {@link Safety} has an exemption, and offer only commands that would be accepted. It may be wrong for
+ * {@link #STALE_MILLIS}, while a node cannot probe a running server, and while it says {@code no-monitoring-quorum}
+ * because the nodes cannot query each other.
  */
 final class Warnings {
 

@@ -9,7 +9,10 @@ import io.heliograph.net.HostPort;
 import java.util.HashMap;
 import java.util.Map;
 
-/** What remains of a report that another node sends as JSON. It is far cheaper than Jackson, to which {@code WireTest} holds it. */
+/**
+ * What remains of a report that another node sends as JSON. It is far cheaper than Jackson, to which {@code WireTest}
+ * holds it.
+ */
 final class Wire {
 
     private Wire() {}

@@ -31,8 +31,8 @@ class LimitedTokenTest {
     }
 
     /**
-     * The token gets 403 on all other routes that change state. The node has no database login, so a switchover and a failover end
-     * with that blocker, and a promotion with 404.
+     * The token gets 403 on all other routes that change state. The node has no database login, so a switchover and a
+     * failover end with that blocker, and a promotion with 404.
      */
     private static final List<Allowed> ALLOWED = List.of(
             new Allowed("PUT", "/v1/clusters/{alias}", "{'master':'{server}'}", 200),

@@ -24,7 +24,9 @@ import org.eclipse.jetty.util.component.LifeCycle;
 import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.junit.jupiter.api.Test;
 
-/** Runs the dispatcher on a connector whose sockets fail at a chosen moment. {@link ApiServerTest} has all other cases. */
+/**
+ * Runs the dispatcher on a connector whose sockets fail at a chosen moment. {@link ApiServerTest} has all other cases.
+ */
 class RequestDispatcherTest {
 
     private static final Duration TIMEOUT = Patience.seconds(20);

@@ -22,7 +22,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Dry runs against a running controller, each compared with what the real request does next. {@link AbortApiTest} has those of abort. */
+/**
+ * Dry runs against a running controller, each compared with what the real request does next. {@link AbortApiTest} has
+ * those of abort.
+ */
 class DryRunsTest {
 
     private static final String ORDERS = "/v1/clusters/orders";

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Compares {@code openapi.yaml} with the routes and the request records. The test client validates the responses of all API
- * tests; this one makes sure that the schemas are strict, and that no operation is left out.
+ * Compares {@code openapi.yaml} with the routes and the request records. The test client validates the responses of all
+ * API tests; this one makes sure that the schemas are strict, and that no operation is left out.
  */
 class OpenApiTest {
 

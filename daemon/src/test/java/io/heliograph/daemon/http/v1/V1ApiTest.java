@@ -111,7 +111,9 @@ class V1ApiTest {
         assertThat(reply.json().path("outcome").asText()).isEqualTo("refused");
     }
 
-    /** orchestrator names a cluster without an alias by its master, and the server was that of another cluster before. */
+    /**
+     * orchestrator names a cluster without an alias by its master, and the server was that of another cluster before.
+     */
     @Test
     void when_a_server_belonged_to_another_cluster_before_then_its_address_means_the_present_one() {
         register();

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <p>The list starts with the entry before the first one, of which only index and term are known. So every entry has a
  * predecessor to compare (Raft paper, figure 2: {@code prevLogTerm}), also after a snapshot.
  *
- * <p>Threads: the Raft thread. Files are written on the disk thread, one write at a time; entries that are appended meanwhile
- * share the next fsync.
+ * <p>Threads: the Raft thread. Files are written on the disk thread, one write at a time; entries that are appended
+ * meanwhile share the next fsync.
  */
 public final class DurableLog {
 

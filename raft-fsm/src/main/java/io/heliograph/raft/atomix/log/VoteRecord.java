@@ -69,7 +69,10 @@ public final class VoteRecord {
         }
     }
 
-    /** Votes for the candidate if this node has not voted in the current term. Returns whether the candidate has the vote. */
+    /**
+     * Votes for the candidate if this node has not voted in the current term. Returns whether the candidate has the
+     * vote.
+     */
     public boolean voteFor(String candidate) {
         if (votedFor.isEmpty()) {
             store(term, candidate);

@@ -13,8 +13,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Encodes a member list: byte version, short count, then for each member its id, Raft address and HTTP URL (each a short
- * length and modified UTF-8), a byte 1 if it votes, and the long {@link GroupMember#certificatesSince}.
+ * Encodes a member list: byte version, short count, then for each member its id, Raft address and HTTP URL (each a
+ * short length and modified UTF-8), a byte 1 if it votes, and the long {@link GroupMember#certificatesSince}.
  */
 public final class MembersCodec {
 

@@ -303,8 +303,9 @@ final class IncomingMessages {
     }
 
     /**
-     * Rejects pre-votes while a leader is active (Ongaro's dissertation, sections 4.2.3 and 9.6), and during this node's own election. On slow
-     * disks, two nodes would otherwise depose each other in turn, each while the other one persists its vote.
+     * Rejects pre-votes while a leader is active (Ongaro's dissertation, sections 4.2.3 and 9.6), and during this
+     * node's own election. On slow disks, two nodes would otherwise depose each other in turn, each while the other one
+     * persists its vote.
      */
     private boolean grantsPreVote(PollRequest request) {
         return raft.getRole() != Role.CANDIDATE

@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Which members responded to this leader within the last two election timeouts. Only responses to entries, heartbeats and
- * snapshots count.
+ * Which members responded to this leader within the last two election timeouts. Only responses to entries, heartbeats
+ * and snapshots count.
  *
  * <p>Threads: any.
  */
@@ -82,8 +82,8 @@ final class RecentResponses {
     }
 
     /**
-     * Time of the last contact with a majority, as the leader; also valid after the end of the leadership. A new leader does not know what is
-     * committed before it has committed an entry of its term (Raft paper, section 8).
+     * Time of the last contact with a majority, as the leader; also valid after the end of the leadership. A new leader
+     * does not know what is committed before it has committed an entry of its term (Raft paper, section 8).
      */
     long majorityNanos() {
         if (applied.get() < firstCommit) {

@@ -118,7 +118,10 @@ final class StateMachineDriver {
         applied.advance(position.index());
     }
 
-    /** Completes when this leader has applied the entry that it appended at {@code index}, or lost its leadership before. */
+    /**
+     * Completes when this leader has applied the entry that it appended at {@code index}, or lost its leadership
+     * before.
+     */
     CompletableFuture<CommitOutcome> outcome(long index) {
         return outcomes.computeIfAbsent(index, appended -> new CompletableFuture<>());
     }

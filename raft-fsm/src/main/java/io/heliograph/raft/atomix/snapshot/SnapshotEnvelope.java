@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A snapshot with its position in the log and the members at that point (Raft paper, section 7). File {@code snapshot},
- * big-endian: the letters {@code HGRS}, int version, int CRC32C of all that follows, long index, long term, long index of the
- * member list, int length and bytes of the member list, then the bytes of the state machine.
+ * big-endian: the letters {@code HGRS}, int version, int CRC32C of all that follows, long index, long term, long index
+ * of the member list, int length and bytes of the member list, then the bytes of the state machine.
  *
  * @param position last entry that the state contains
  * @param members member list at that position

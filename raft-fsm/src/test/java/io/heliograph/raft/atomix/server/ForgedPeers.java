@@ -168,7 +168,9 @@ final class ForgedPeers implements AutoCloseable {
         });
     }
 
-    /** Makes "b" accept everything, and respond to a request for its vote after this delay. Returns what "b" receives. */
+    /**
+     * Makes "b" accept everything, and respond to a request for its vote after this delay. Returns what "b" receives.
+     */
     List<RaftRequest> voteAfter(Duration delay) {
         return receive(peer, request -> new CompletableFuture<byte[]>()
                 .completeOnTimeout(
@@ -225,7 +227,9 @@ final class ForgedPeers implements AutoCloseable {
                         new Response(request.term(), !(request.message() instanceof AppendRequest), 0).encode()));
     }
 
-    /** Makes "b" grant the first pre-vote when the future is complete, and reject all else. Returns what "b" receives. */
+    /**
+     * Makes "b" grant the first pre-vote when the future is complete, and reject all else. Returns what "b" receives.
+     */
     List<RaftRequest> grantOnePreVote(CompletableFuture<?> mayRespond) {
         AtomicInteger polls = new AtomicInteger();
         return receive(peer, request -> {

@@ -19,8 +19,8 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * The disk of one node. A process sees the page cache; a power loss leaves what was fsynced, and any part of what was not. After
- * a failed fsync, the page cache keeps data that the disk never gets, as on Linux.
+ * The disk of one node. A process sees the page cache; a power loss leaves what was fsynced, and any part of what was
+ * not. After a failed fsync, the page cache keeps data that the disk never gets, as on Linux.
  */
 public final class VirtualDisk implements DurableFiles {
 

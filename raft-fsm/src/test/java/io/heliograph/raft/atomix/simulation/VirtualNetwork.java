@@ -54,7 +54,10 @@ public final class VirtualNetwork {
         nanosPerByte = 1000 * MILLISECOND / bytesPerSecond;
     }
 
-    /** The order in which a node sends to several others is not always the same, so each link has its own random numbers. */
+    /**
+     * The order in which a node sends to several others is not always the same, so each link has its own random
+     * numbers.
+     */
     private SplittableRandom link(String from, String to) {
         return links.computeIfAbsent(from + ">" + to, link -> new SplittableRandom(seed ^ link.hashCode()));
     }
@@ -167,7 +170,10 @@ public final class VirtualNetwork {
             time.schedule(process, MILLISECOND, () -> response.completeExceptionally(new IOException(reason)));
         }
 
-        /** Runs {@code arrival} later, now and then twice, or never. The sender may notice a loss at once, or only time out. */
+        /**
+         * Runs {@code arrival} later, now and then twice, or never. The sender may notice a loss at once, or only time
+         * out.
+         */
         private void transmit(String from, String to, int bytes, CompletableFuture<byte[]> response, Runnable arrival) {
             // a message that is sent after a slow write leaves later
             if (!transmitted(from, to, endpoints.get(from).process.pause() + bytes * nanosPerByte, arrival)

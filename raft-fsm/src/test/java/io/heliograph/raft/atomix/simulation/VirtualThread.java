@@ -5,7 +5,10 @@ import io.atomix.utils.concurrent.ThreadContext;
 import java.time.Duration;
 import java.util.concurrent.ThreadFactory;
 
-/** Takes the place of the library's {@code SingleThreadContext}: tasks run one after the other, with small random delays. */
+/**
+ * Takes the place of the library's {@code SingleThreadContext}: tasks run one after the other, with small random
+ * delays.
+ */
 public class VirtualThread implements ThreadContext {
 
     private static final long SWITCH_NANOS = 20_000;

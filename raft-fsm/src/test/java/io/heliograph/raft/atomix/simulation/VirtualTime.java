@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * The clock and all pending events of one history. {@link VirtualLoader} redirects the JDK's clock and timeouts to the static
- * methods here; they use the history of the current thread.
+ * The clock and all pending events of one history. {@link VirtualLoader} redirects the JDK's clock and timeouts to the
+ * static methods here; they use the history of the current thread.
  */
 public final class VirtualTime {
 

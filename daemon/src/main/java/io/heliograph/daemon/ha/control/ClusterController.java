@@ -552,7 +552,8 @@ final class ClusterController {
         for (HostPort server : cluster.servers()) {
             outcomes.put(
                     server,
-                    view.get(view.aliases().getOrDefault(server, server)).toOutcome());
+                    view.get(view.secondAddresses().getOrDefault(server, server))
+                            .toOutcome());
         }
         HostPort master = cluster.master().address();
         if (!outcomes.containsKey(master)
@@ -609,7 +610,7 @@ final class ClusterController {
                         names,
                         reads.value(),
                         probed.get(cluster.master().address()))
-                .withAliases(probed.aliases());
+                .withSecondAddresses(probed.secondAddresses());
         recordLoss(cluster, view, probed);
         Optional<Reparent> failover = dueFailover(cluster, Replicas.withSilence(view, probed));
         if (failover.isPresent()) {
@@ -1111,8 +1112,9 @@ final class ClusterController {
     /** The monitored addresses that lead to the same server as another one. */
     private Set<HostPort> aliases() {
         return cluster()
-                .map(cluster ->
-                        Replicas.view(cluster, probes.report(alias)).aliases().keySet())
+                .map(cluster -> Replicas.view(cluster, probes.report(alias))
+                        .secondAddresses()
+                        .keySet())
                 .orElse(Set.of());
     }
 

@@ -7,7 +7,7 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.detect.PromotionDetector;
-import io.heliograph.daemon.ha.detect.PromotionDetector.Verdict;
+import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
@@ -108,7 +108,7 @@ final class Monitor {
     private static final Set<Condition> SUSPECT_DATA =
             EnumSet.of(Condition.IDENTITY_CHANGED, Condition.MISSING_TRANSACTIONS);
 
-    private static final Verdict HEALTHY = Verdict.keep(Condition.NONE);
+    private static final Detection HEALTHY = Detection.keep(Condition.NONE);
 
     interface Listener {
         /** See {@link ClusterController#onRound}. */
@@ -181,7 +181,7 @@ final class Monitor {
         }
 
         boolean hasProposal() {
-            return diagnosis.verdict().masterOrNull() != null;
+            return diagnosis.detection().masterOrNull() != null;
         }
 
         boolean isDue() {
@@ -193,7 +193,7 @@ final class Monitor {
             } else if (isOutdated) {
                 return true;
             }
-            Condition condition = diagnosis.verdict().condition();
+            Condition condition = diagnosis.detection().condition();
             // a replica can be off for months, but a master can be waiting for the nodes
             boolean isUrgent = hasProposal()
                     || cluster.isDemoting()
@@ -216,7 +216,7 @@ final class Monitor {
             }
             boolean mayFailOver = cluster.isDemoting()
                     || (cluster.policy().isAutomatic()
-                            && diagnosis.verdict().condition().severity() == Severity.CRITICAL);
+                            && diagnosis.detection().condition().severity() == Severity.CRITICAL);
             return (mayFailOver || isOutdated) && !context.isWithin(CHANGED_INTERVAL, comparedAt)
                     ? Priority.CHANGED
                     : Priority.ROUTINE;
@@ -230,11 +230,11 @@ final class Monitor {
         }
 
         void set(Diagnosis next) {
-            if (next.verdict().condition() != diagnosis.verdict().condition()
+            if (next.detection().condition() != diagnosis.detection().condition()
                     || next.ofReplicas().size() != diagnosis.ofReplicas().size()) {
                 changedAt = context.moment();
             }
-            if (!next.verdict().newMaster().equals(diagnosis.verdict().newMaster())) {
+            if (!next.detection().newMaster().equals(diagnosis.detection().newMaster())) {
                 proposedAt = context.moment();
             }
             diagnosis = next;
@@ -502,7 +502,7 @@ final class Monitor {
     }
 
     /** Diagnoses a cluster and, on the leader, commits what follows from that. */
-    private Verdict decide(Progress progress, Sample<ClusterView> round, boolean areProbesLate) {
+    private Detection decide(Progress progress, Sample<ClusterView> round, boolean areProbesLate) {
         RegisteredCluster cluster = progress.cluster;
         ClusterView view = round.value();
         Map<HostPort, ServerStatus> before = Membership.knownFromLog(cluster);
@@ -514,17 +514,17 @@ final class Monitor {
                 .filter(server -> before.containsKey(server) && !cluster.roles().has(server, RoleState.Flag.ERRANT))
                 .forEach(server -> known.putIfAbsent(server, Objects.requireNonNull(before.get(server))));
         cluster.roles().restartingWithCopy().forEach(known::remove);
-        Verdict verdict = diagnose(progress, before, known, view, areProbesLate);
+        Detection detection = diagnose(progress, before, known, view, areProbesLate);
         progress.set(Diagnosis.of(
                 cluster,
-                verdict,
+                detection,
                 ErrantTransactions.mark(cluster, view),
                 progress.diagnosis,
                 context.now().millis()));
         if (context.isLeader() && context.isWithin(DECISION_TIMEOUT, round.received())) {
             act(progress, before, known, round);
         }
-        return verdict;
+        return detection;
     }
 
     /**
@@ -532,7 +532,7 @@ final class Monitor {
      * @param known the members now
      * @param areProbesLate see {@link #lacksFreshResults}
      */
-    private Verdict diagnose(
+    private Detection diagnose(
             Progress progress,
             Map<HostPort, ServerStatus> before,
             Map<HostPort, ServerStatus> known,
@@ -543,58 +543,58 @@ final class Monitor {
 
         Optional<HostPort> returned = PromotionDetector.returned(context.state(), cluster, view);
         if (returned.isPresent()) {
-            return new Verdict(returned.get(), Condition.NONE);
+            return new Detection(returned.get(), Condition.NONE);
         }
-        Verdict verdict = PromotionDetector.decide(master, known, progress.reported, view);
-        if (verdict.condition() == Condition.DEAD_MASTER && !new Witnesses(cluster, view).confirmDeath()) {
-            return new Verdict(
+        Detection detection = PromotionDetector.decide(master, known, progress.reported, view);
+        if (detection.condition() == Condition.DEAD_MASTER && !new Witnesses(cluster, view).confirmDeath()) {
+            return new Detection(
                     null,
                     Condition.UNREACHABLE_MASTER,
-                    verdict.detail().isEmpty()
+                    detection.detail().isEmpty()
                             ? master + ": " + view.get(master).note()
-                            : verdict.detail());
+                            : detection.detail());
         }
-        HostPort proposal = verdict.masterOrNull();
+        HostPort proposal = detection.masterOrNull();
         if (proposal != null && cluster.roles().has(proposal, RoleState.Flag.INCOMPLETE)) {
             // the state machine would not publish it. After a restore of the group, the rebuild may have finished long
             // ago
-            return new Verdict(
+            return new Detection(
                     null, Condition.IDENTITY_CHANGED, RebuildText.incompleteActsAsMaster(proposal), proposal);
         }
         if (proposal != null && isAboutToBeFenced(cluster, proposal, view)) {
-            return new Verdict(
+            return new Detection(
                     null,
                     Condition.STALE_WRITABLE_SERVER,
                     proposal + " is a replaced master, and still accepts writes",
                     proposal);
         }
-        if (context.state().isBlank(cluster) && verdict.newMaster().isEmpty()) {
-            boolean isBack = isMasterBack(progress, verdict.condition(), before, view);
+        if (context.state().isBlank(cluster) && detection.newMaster().isEmpty()) {
+            boolean isBack = isMasterBack(progress, detection.condition(), before, view);
             boolean isReportedByHook = progress.reported.contains(master);
             if (context.state().isBlankUntilConfirmed(cluster)
                     && !isReportedByHook
                     && (isBack || view.isReachable(master))
-                    && !SUSPECT_DATA.contains(verdict.condition())) {
-                return Verdict.keep(Condition.UNCONFIRMED_MASTER);
+                    && !SUSPECT_DATA.contains(detection.condition())) {
+                return Detection.keep(Condition.UNCONFIRMED_MASTER);
             } else if (isBack) {
-                return new Verdict(master, verdict.condition());
+                return new Detection(master, detection.condition());
             }
         }
         boolean isProbed =
                 view.servers().values().stream().noneMatch(each -> each.state() == ProbeResult.State.NOT_PROBED);
         Moment incompleteSince = Objects.requireNonNullElse(progress.incompleteSince, context.moment());
         progress.incompleteSince = isProbed ? null : incompleteSince;
-        if (isProbed || verdict.newMaster().isPresent() || !NEEDS_ALL_SERVERS.contains(verdict.condition())) {
-            return verdict;
+        if (isProbed || detection.newMaster().isPresent() || !NEEDS_ALL_SERVERS.contains(detection.condition())) {
+            return detection;
         }
-        Condition last = progress.diagnosis.verdict().condition();
-        boolean isNew = verdict.condition() != last;
+        Condition last = progress.diagnosis.detection().condition();
+        boolean isNew = detection.condition() != last;
         if (areProbesLate && view.results().noneMatch(each -> each.state() == ProbeResult.State.FAILED)) {
             // a late probe begins no condition, but does not show that a failed master is back either
             boolean mayStillBeDown = last.severity() == Severity.CRITICAL && !view.isReachable(master);
-            return isNew && !mayStillBeDown ? HEALTHY : verdict;
+            return isNew && !mayStillBeDown ? HEALTHY : detection;
         }
-        return isNew && context.isWithin(MAX_SETTLING, incompleteSince) ? HEALTHY : verdict;
+        return isNew && context.isWithin(MAX_SETTLING, incompleteSince) ? HEALTHY : detection;
     }
 
     private static boolean isAboutToBeFenced(RegisteredCluster cluster, HostPort server, ClusterView view) {
@@ -640,7 +640,7 @@ final class Monitor {
         boolean isBlank = context.state().isBlank(progress.cluster);
         boolean isDead = Membership.isMasterDead(master, known, view);
         progress.isRemembered &= isDead;
-        HostPort proposal = progress.diagnosis.verdict().masterOrNull();
+        HostPort proposal = progress.diagnosis.detection().masterOrNull();
         if (proposal != null) {
             if (!view.isNewerThan(round.received().since(progress.proposedAt).toMillis(), proposal)) {
                 probes.probeForDecision(progress.cluster.alias());

@@ -5,7 +5,7 @@ import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.detect.PromotionDetector;
-import io.heliograph.daemon.ha.detect.PromotionDetector.Verdict;
+import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.MasterEvidence;
@@ -798,12 +798,12 @@ final class ProbeScheduler implements ClusterController.Probes {
                 .map(merged -> Replicas.withoutRecipients(cluster, merged))
                 .orElseThrow();
         HostPort master = cluster.master().address();
-        Verdict verdict = PromotionDetector.decide(master, tracked.known, Set.of(), view);
-        boolean isUrgent = verdict.newMaster().isPresent()
-                || verdict.condition().severity() == Condition.Severity.CRITICAL
+        Detection detection = PromotionDetector.decide(master, tracked.known, Set.of(), view);
+        boolean isUrgent = detection.newMaster().isPresent()
+                || detection.condition().severity() == Condition.Severity.CRITICAL
                 || PromotionDetector.returned(context.state(), cluster, view).isPresent();
         boolean isDifferent = isUrgent
-                || verdict.condition() != Condition.NONE
+                || detection.condition() != Condition.NONE
                 || Candidates.forSwitchover(
                                 cluster,
                                 ErrantTransactions.mark(cluster, view),

@@ -1,7 +1,7 @@
 package io.heliograph.daemon.ha.detect;
 
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.detect.PromotionDetector.Verdict;
+import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
@@ -28,10 +28,10 @@ public final class ClusterHealth {
     private final HostPort published;
     private final ClusterView view;
     private final ProbeResult master;
-    private final Function<HostPort, @Nullable Verdict> rejection;
+    private final Function<HostPort, @Nullable Detection> rejection;
 
     /** @param rejection why a server could not be the new master even if a hook reported it; null if it could */
-    public ClusterHealth(Membership members, Function<HostPort, @Nullable Verdict> rejection) {
+    public ClusterHealth(Membership members, Function<HostPort, @Nullable Detection> rejection) {
         this.members = members;
         this.published = members.published;
         this.view = members.view;
@@ -39,10 +39,10 @@ public final class ClusterHealth {
         this.rejection = rejection;
     }
 
-    /** Returns a verdict without a new master. */
-    Verdict diagnose() {
+    /** Returns a detection without a new master. */
+    Detection diagnose() {
         if (!members.isSameServer) {
-            return Verdict.keep(
+            return Detection.keep(
                     master.server().isSameServerAs(master.history().written())
                             ? Condition.MISSING_TRANSACTIONS
                             : Condition.IDENTITY_CHANGED);
@@ -63,26 +63,26 @@ public final class ClusterHealth {
      * @param writable the other writable servers
      * @param rivals those of them that do not replicate from the master
      */
-    private Verdict conditionWithWritableMaster(Set<HostPort> writable, List<HostPort> rivals) {
+    private Detection conditionWithWritableMaster(Set<HostPort> writable, List<HostPort> rivals) {
         ServerStatus status = master.server();
         if (status.blockedWrites() != null) {
             return about(Condition.WRITES_BLOCKED, published, ServerClauses.writesBlocked(status.blockedWrites()));
         }
-        Optional<Verdict> second = Stream.concat(rivals.stream(), writable.stream())
+        Optional<Detection> second = Stream.concat(rivals.stream(), writable.stream())
                 .flatMap(server -> ofOtherWritable(server, published, view).stream())
-                .min(Comparator.comparing(verdict -> verdict.condition() != Condition.ERRANT_TRANSACTIONS));
+                .min(Comparator.comparing(detection -> detection.condition() != Condition.ERRANT_TRANSACTIONS));
         if (second.isPresent()) {
             return second.get();
         }
         if (!view.hasRunningReplica(published)) {
-            return Verdict.keep(Condition.NO_REPLICA);
+            return Detection.keep(Condition.NO_REPLICA);
         }
         boolean hasFailedProbe = members.anyOther(server -> view.get(server).state() == State.FAILED);
-        return Verdict.keep(hasFailedProbe ? Condition.REPLICA_PROBE_FAILED : Condition.NONE);
+        return Detection.keep(hasFailedProbe ? Condition.REPLICA_PROBE_FAILED : Condition.NONE);
     }
 
     /** The condition of a server that accepts writes although it is not the published master; empty for any other. */
-    public static Optional<Verdict> ofOtherWritable(HostPort server, HostPort published, ClusterView view) {
+    public static Optional<Detection> ofOtherWritable(HostPort server, HostPort published, ClusterView view) {
         ProbeResult probe = view.get(server);
         boolean isAwaitingMaster = !view.isReachable(published)
                 && probe.server().isReplicating()
@@ -100,19 +100,19 @@ public final class ClusterHealth {
                         : about(Condition.SPLIT_BRAIN, server, ServerClauses.splitBrain(published)));
     }
 
-    private Verdict conditionWithoutWritableMaster(List<HostPort> rivals) {
-        if (!view.servers().containsKey(published) && !view.aliases().containsKey(published)) {
+    private Detection conditionWithoutWritableMaster(List<HostPort> rivals) {
+        if (!view.servers().containsKey(published) && !view.secondAddresses().containsKey(published)) {
             return about(Condition.MASTER_UNMONITORED, published, ServerClauses.PUBLISHED_BUT_UNMONITORED);
         }
         if (!members.isDead && !master.isReachable()) {
-            return new Verdict(
+            return new Detection(
                     null,
                     master.isDown() ? Condition.UNREACHABLE_MASTER : Condition.MASTER_PROBE_FAILED,
                     master.note().isEmpty() ? "" : published + ": " + master.note());
         }
         if (!rivals.isEmpty()) {
             HostPort rival = rivals.get(0);
-            Verdict rejected = rejection.apply(rival);
+            Detection rejected = rejection.apply(rival);
             return rejected == null
                     ? about(Condition.UNCONFIRMED_PROMOTION, rival, ServerClauses.UNCONFIRMED_PROMOTION)
                     : about(Condition.STALE_WRITABLE_SERVER, rival, ServerClauses.staleWritable(rejected.detail()));
@@ -125,13 +125,13 @@ public final class ClusterHealth {
                         && source.equals(view.get(server).source()))) {
             return about(Condition.MASTER_READ_ONLY, source, ServerClauses.UNMONITORED_NEW_MASTER);
         }
-        return Verdict.keep(
+        return Detection.keep(
                 members.isDead
                         ? Condition.DEAD_MASTER
                         : isStandby ? Condition.STANDBY_CLUSTER : Condition.MASTER_READ_ONLY);
     }
 
-    private static Verdict about(Condition condition, HostPort server, String text) {
-        return new Verdict(null, condition, server + " " + text, server);
+    private static Detection about(Condition condition, HostPort server, String text) {
+        return new Detection(null, condition, server + " " + text, server);
     }
 }

@@ -45,19 +45,19 @@ public final class PromotionDetector {
      * @param detail replaces the condition's description; may be empty
      * @param server the server that the condition is about; null for the master
      */
-    public record Verdict(
+    public record Detection(
             @Nullable HostPort masterOrNull, Condition condition, String detail, @Nullable HostPort server) {
 
-        public Verdict(@Nullable HostPort masterOrNull, Condition condition, String detail) {
+        public Detection(@Nullable HostPort masterOrNull, Condition condition, String detail) {
             this(masterOrNull, condition, detail, null);
         }
 
-        public Verdict(@Nullable HostPort masterOrNull, Condition condition) {
+        public Detection(@Nullable HostPort masterOrNull, Condition condition) {
             this(masterOrNull, condition, "");
         }
 
-        public static Verdict keep(Condition condition) {
-            return new Verdict(null, condition);
+        public static Detection keep(Condition condition) {
+            return new Detection(null, condition);
         }
 
         /** The detail, or else the condition's description. */
@@ -101,7 +101,7 @@ public final class PromotionDetector {
      * @param known see {@link Membership#nextKnown}
      * @param reported servers that hooks have reported as promoted
      */
-    public static Verdict decide(
+    public static Detection decide(
             HostPort published, Map<HostPort, ServerStatus> known, Set<HostPort> reported, ClusterView view) {
         return new PromotionDetector(new Membership(published, known, view)).decide(reported);
     }
@@ -115,7 +115,7 @@ public final class PromotionDetector {
     static Optional<HostPort> returned(Collection<HostPort> replaced, HostPort published, ClusterView view) {
         return replaced.stream()
                 .filter(before -> view.get(published).isReachable()
-                        && published.equals(view.aliases().get(before)))
+                        && published.equals(view.secondAddresses().get(before)))
                 .findFirst();
     }
 
@@ -123,7 +123,7 @@ public final class PromotionDetector {
      * As {@link #returned(Collection, HostPort, ClusterView)}. Searches the history only if a server has two addresses.
      */
     public static Optional<HostPort> returned(ReplicatedState state, RegisteredCluster cluster, ClusterView view) {
-        return view.aliases().isEmpty()
+        return view.secondAddresses().isEmpty()
                 ? Optional.empty()
                 : returned(replaced(state, cluster.alias()), cluster.master().address(), view);
     }
@@ -144,7 +144,7 @@ public final class PromotionDetector {
         return replaced;
     }
 
-    private Verdict decide(Set<HostPort> reported) {
+    private Detection decide(Set<HostPort> reported) {
         Set<HostPort> writable = members.others(server -> view.get(server).writable());
         for (Evidence evidence : Evidence.values()) {
             List<HostPort> proven = writable.stream()
@@ -159,12 +159,12 @@ public final class PromotionDetector {
                     })
                     .toList();
             if (proven.size() == 1) {
-                return new Verdict(proven.get(0), members.isWritable ? Condition.SPLIT_BRAIN : Condition.NONE);
+                return new Detection(proven.get(0), members.isWritable ? Condition.SPLIT_BRAIN : Condition.NONE);
             } else if (!proven.isEmpty()) {
                 break;
             }
         }
-        Verdict now = new ClusterHealth(members, this::rejection).diagnose();
+        Detection now = new ClusterHealth(members, this::rejection).diagnose();
         return reported.stream()
                 .filter(server -> !server.equals(published))
                 .flatMap(server -> Stream.ofNullable(rejection(server)))
@@ -173,8 +173,8 @@ public final class PromotionDetector {
                     String reason = ConditionText.promotionRejected(rejection.server(), rejection.detail());
                     // advice and command are about the server of the condition
                     return rejection.condition() == Condition.NONE
-                            ? new Verdict(null, now.condition(), reason + "; " + now.description(), now.server())
-                            : new Verdict(null, rejection.condition(), reason, rejection.server());
+                            ? new Detection(null, now.condition(), reason + "; " + now.description(), now.server())
+                            : new Detection(null, rejection.condition(), reason, rejection.server());
                 })
                 .orElse(now);
     }
@@ -364,7 +364,7 @@ public final class PromotionDetector {
     }
 
     /** Why a reported promotion of this server is rejected; null if it is accepted. */
-    private @Nullable Verdict rejection(HostPort server) {
+    private @Nullable Detection rejection(HostPort server) {
         ProbeResult probe = view.get(server);
         if (!probe.writable()) {
             String reason = probe.isReachable()
@@ -423,7 +423,7 @@ public final class PromotionDetector {
                 : null;
     }
 
-    private static Verdict reject(HostPort server, Condition condition, String reason) {
-        return new Verdict(null, condition, reason, server);
+    private static Detection reject(HostPort server, Condition condition, String reason) {
+        return new Detection(null, condition, reason, server);
     }
 }

@@ -25,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  * evidence is {@link State#NOT_PROBED}; no state is implied by a missing entry.
  *
  * @param basis whose evidence it is
- * @param servers by address, the monitored ones first and in the cluster's order; without the {@code aliases}
+ * @param servers by address, the monitored ones first and in the cluster's order; without the {@code secondAddresses}
  * @param reachedByMajority servers that a majority of the nodes has probed successfully; empty unless the basis is
  *     {@link Basis#MAJORITY}
- * @param aliases the addresses that lead to another of the servers, each with that server
+ * @param secondAddresses the addresses that lead to another of the servers, each with that server
  * @param withheld what the servers in the states {@link State#OTHER_IDENTITY} and {@link State#OUT_OF_SERVICE} have
  *     really responded
  */
@@ -36,7 +36,7 @@ public record ClusterView(
         Basis basis,
         Map<HostPort, ProbeResult> servers,
         Set<HostPort> reachedByMajority,
-        Map<HostPort, HostPort> aliases,
+        Map<HostPort, HostPort> secondAddresses,
         Map<HostPort, ProbeResult> withheld) {
 
     /** Where the results come from. */
@@ -58,14 +58,14 @@ public record ClusterView(
      * The view of a single node.
      *
      * @param monitored all servers of the cluster; one without a result is {@link State#NOT_PROBED}
-     * @param results may include those of {@link ProbeResult#alias}
+     * @param results may include those of {@link ProbeResult#secondAddress}
      */
     public static ClusterView of(Basis basis, Collection<HostPort> monitored, Map<HostPort, ProbeResult> results) {
         ClusterView view = new ClusterView(basis, new LinkedHashMap<>(), Set.of(), new HashMap<>(), Map.of());
         Stream.concat(monitored.stream(), results.keySet().stream()).forEach(server -> {
             ProbeResult result = results.getOrDefault(server, ProbeResult.NOT_PROBED);
-            if (result.isAlias()) {
-                view.aliases.put(server, Objects.requireNonNull(result.source()));
+            if (result.isSecondAddress()) {
+                view.secondAddresses.put(server, Objects.requireNonNull(result.source()));
             } else {
                 view.servers.put(server, result);
             }
@@ -106,7 +106,7 @@ public record ClusterView(
                     .toList();
             HostPort canonical = canonicalAddress(fresh, voters);
             if (canonical != null) {
-                view.aliases.put(server, canonical);
+                view.secondAddresses.put(server, canonical);
             } else if (monitored.contains(server) || !probed.isEmpty()) {
                 ProbeResult merged = probed.stream()
                         .filter(ProbeResult::isReachable)
@@ -129,7 +129,7 @@ public record ClusterView(
     /** The server of which a majority sees this address as an alias; null for none. */
     private static @Nullable HostPort canonicalAddress(List<ProbeResult> probes, int voters) {
         List<HostPort> votes = probes.stream()
-                .filter(ProbeResult::isAlias)
+                .filter(ProbeResult::isSecondAddress)
                 .map(ProbeResult::source)
                 .toList();
         return votes.stream()
@@ -155,7 +155,7 @@ public record ClusterView(
     public ClusterView map(BiFunction<HostPort, ProbeResult, ProbeResult> change) {
         Map<HostPort, ProbeResult> changed = new LinkedHashMap<>(servers);
         changed.replaceAll(change);
-        return new ClusterView(basis, changed, reachedByMajority, aliases, withheld);
+        return new ClusterView(basis, changed, reachedByMajority, secondAddresses, withheld);
     }
 
     /** Returns a copy in which a server has only this state, and only {@link #actual} has its response. */
@@ -164,9 +164,9 @@ public record ClusterView(
         shown.put(server, ProbeResult.without(state, note));
         Map<HostPort, ProbeResult> responses = new HashMap<>(withheld);
         responses.put(server, actual(server));
-        Map<HostPort, HostPort> otherAliases = new HashMap<>(aliases);
-        otherAliases.remove(server);
-        return new ClusterView(basis, shown, reachedByMajority, otherAliases, responses);
+        Map<HostPort, HostPort> otherAddresses = new HashMap<>(secondAddresses);
+        otherAddresses.remove(server);
+        return new ClusterView(basis, shown, reachedByMajority, otherAddresses, responses);
     }
 
     /** As {@link #get}, even for a server whose response is withheld. */
@@ -174,12 +174,12 @@ public record ClusterView(
         return withheld.getOrDefault(server, get(server));
     }
 
-    /** Returns a copy that also knows these aliases, each with the server that it leads to. */
-    public ClusterView withAliases(Map<HostPort, HostPort> more) {
+    /** Returns a copy that also knows these secondAddresses, each with the server that it leads to. */
+    public ClusterView withSecondAddresses(Map<HostPort, HostPort> more) {
         ClusterView view = new ClusterView(
-                basis, new LinkedHashMap<>(servers), reachedByMajority, new HashMap<>(aliases), withheld);
+                basis, new LinkedHashMap<>(servers), reachedByMajority, new HashMap<>(secondAddresses), withheld);
         view.servers.keySet().removeAll(more.keySet());
-        view.aliases.putAll(more);
+        view.secondAddresses.putAll(more);
         return view;
     }
 
@@ -209,8 +209,8 @@ public record ClusterView(
         return basis == Basis.LOCKED_READS ? !isReachable(server) : get(server).isDown();
     }
 
-    public boolean isAlias(HostPort address) {
-        return aliases.containsKey(address);
+    public boolean isSecondAddress(HostPort address) {
+        return secondAddresses.containsKey(address);
     }
 
     /**

@@ -109,12 +109,12 @@ public record ProbeResult(
     }
 
     /** The result for a second address of a server. Its {@link #source} is the canonical address. */
-    public static ProbeResult alias(HostPort same, boolean writable) {
+    public static ProbeResult secondAddress(HostPort same, boolean writable) {
         return of(State.NOT_PROBED, writable, same, false, "is the same server as " + same);
     }
 
     /** Whether this is a result of {@link #alias}. */
-    public boolean isAlias() {
+    public boolean isSecondAddress() {
         return state == State.NOT_PROBED && source != null;
     }
 

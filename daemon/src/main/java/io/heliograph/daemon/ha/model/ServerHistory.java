@@ -226,7 +226,7 @@ public record ServerHistory(
          */
         public void add(HostPort address, ProbeResult probe, Map<HostPort, ServerStatus> known, Moment at, Moment end) {
             Entry entry = servers.computeIfAbsent(address, unused -> new Entry());
-            if (probe.isAlias() && probe.writable()) {
+            if (probe.isSecondAddress() && probe.writable()) {
                 // a probe through an alias shows that the server is alive
                 Entry same = servers.computeIfAbsent(probe.source(), unused -> new Entry());
                 same.aliveAt = at;

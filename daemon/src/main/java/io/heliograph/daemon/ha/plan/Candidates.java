@@ -190,7 +190,7 @@ public final class Candidates {
         this.master = cluster.master().address();
         this.masterProbe = isMasterReplaced ? ProbeResult.NOT_PROBED : view.get(master);
         replicasOf(cluster)
-                .filter(server -> !view.isAlias(server))
+                .filter(server -> !view.isSecondAddress(server))
                 .forEach(server -> replicas.put(server, evaluate(server)));
     }
 

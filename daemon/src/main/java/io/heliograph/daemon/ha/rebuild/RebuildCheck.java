@@ -189,7 +189,7 @@ public final class RebuildCheck {
                 .anyMatch(each -> each.master().address().equals(server));
         if (server.equals(master)) {
             return blocker(Kind.SERVER_IN_USE, server, ServerClauses.IS_MASTER);
-        } else if (isPublished || view.isAlias(server)) {
+        } else if (isPublished || view.isSecondAddress(server)) {
             return blocker(Kind.SERVER_IN_USE, server, RebuildText.IS_PUBLISHED);
         } else if (site.state().isPausedByRestore()) {
             return Optional.of(new Blocker(Kind.PAUSED, null, RebuildText.RESTORED, Commands.RESUME_ALL));

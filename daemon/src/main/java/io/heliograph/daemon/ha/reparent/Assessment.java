@@ -502,7 +502,7 @@ public record Assessment(
     }
 
     private Stream<HostPort> replicas() {
-        return cluster.servers().stream().filter(server -> !server.equals(master()) && !view.isAlias(server));
+        return cluster.servers().stream().filter(server -> !server.equals(master()) && !view.isSecondAddress(server));
     }
 
     private ProbeResult at(HostPort server) {

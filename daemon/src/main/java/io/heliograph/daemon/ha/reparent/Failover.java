@@ -330,7 +330,7 @@ final class Failover {
                         ? List.of()
                         : reparent.baseline().witnesses();
         for (HostPort server : needed) {
-            if (server.equals(master) || (round.view().isAlias(server) && !isAutomatic())) {
+            if (server.equals(master) || (round.view().isSecondAddress(server) && !isAutomatic())) {
                 continue;
             }
             if (!round.isReachable(server)) {

@@ -174,7 +174,7 @@ final class Promotion {
     private String describeEnd() {
         Map<String, List<String>> byOutcome = new LinkedHashMap<>();
         round.servers().stream()
-                .filter(server -> !server.equals(master) && !round.view().isAlias(server))
+                .filter(server -> !server.equals(master) && !round.view().isSecondAddress(server))
                 .forEach(server -> outcome(server).ifPresent(text -> byOutcome
                         .computeIfAbsent(text, unused -> new ArrayList<>())
                         .add(server.toString())));

@@ -110,7 +110,8 @@ final class Publication {
                         && !state.has(server, Flag.REPLACED)
                         && history.hasReplicatedUntilEndOf(
                                 round.probes().get(old).history());
-                next = !round.view().isAlias(server) && (mayHaveReceivedLost || hasTransactionsLostByMaster(server))
+                next = !round.view().isSecondAddress(server)
+                                && (mayHaveReceivedLost || hasTransactionsLostByMaster(server))
                         ? next.with(server, Flag.MAY_HAVE_DIVERGED)
                         : next;
             }
@@ -224,7 +225,7 @@ final class Publication {
 
     /** A server that the operator has detached, or has yet to rebuild, stays as it is. */
     private boolean mustRejoin(RoleState state, HostPort server) {
-        if (server.equals(master) || round.view().isAlias(server)) {
+        if (server.equals(master) || round.view().isSecondAddress(server)) {
             return false;
         }
         // a switchover does not wait for the reads of third servers

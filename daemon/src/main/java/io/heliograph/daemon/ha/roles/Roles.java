@@ -334,7 +334,7 @@ public final class Roles {
                         .anyMatch(other -> isAheadOfMaster(at(other).server()));
         return isFlagged
                 || (hasMasterLostAny
-                        && !view.isAlias(server)
+                        && !view.isSecondAddress(server)
                         && !state.has(server, Flag.REPLACED)
                         && !state.isOutOfService(server)
                         && own.hasReplicatedUntilEndOf(ofMaster));
@@ -415,7 +415,7 @@ public final class Roles {
     private RoleState withResolvedAliases(RoleState current) {
         RoleState next = current;
         for (HostPort address : current.all(Flag.REPLACED)) {
-            HostPort server = view.aliases().get(address);
+            HostPort server = view.secondAddresses().get(address);
             if (server == null || current.has(server, Flag.REPLACED) || !view.isReachable(server)) {
                 continue;
             }

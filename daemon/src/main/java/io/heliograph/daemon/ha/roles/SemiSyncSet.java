@@ -189,7 +189,7 @@ public final class SemiSyncSet {
         boolean hasEnded = probes.get(server).state() == ProbeResult.State.REFUSING
                 && !state.has(server, Flag.STARTS_WITH_ACKS)
                 && source.semiSyncClients() == acknowledging().count();
-        return hasEnded || state.has(server, Flag.DECLARED_STOPPED) || view.isAlias(server);
+        return hasEnded || state.has(server, Flag.DECLARED_STOPPED) || view.isSecondAddress(server);
     }
 
     // ---- protection

@@ -367,7 +367,7 @@ public final class ReparentPlanner {
         Candidates candidates = Candidates.forSwitchover(planned, view, AFTER_ALL_MAINTENANCE);
         for (HostPort address : next.servers()) {
             ServerStatus status = statuses.get(address);
-            if (accepted.contains(address) || view.isAlias(address)) {
+            if (accepted.contains(address) || view.isSecondAddress(address)) {
                 continue;
             }
             if (status == null) {

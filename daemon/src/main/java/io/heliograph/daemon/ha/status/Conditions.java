@@ -54,7 +54,7 @@ public record Conditions(
     /** A failover that has not chosen a master after this time is critical, even if it names no blocker. */
     private static final Duration MAX_FAILOVER = Duration.ofSeconds(15);
 
-    /** With any other verdict, the master itself is in doubt, and a command that forces a failover could do harm. */
+    /** With any other detection, the master itself is in doubt, and a command that forces a failover could do harm. */
     private static final Set<Condition> WORKING_MASTER = EnumSet.of(
             Condition.NONE, Condition.NO_REPLICA, Condition.REPLICA_PROBE_FAILED, Condition.WRITABLE_REPLICA);
 
@@ -77,12 +77,12 @@ public record Conditions(
                         .orElse(now)))
                 .toList();
         ActiveCondition ofMaster = diagnosis.ofMaster();
-        String verdict = ofMaster == null ? diagnosis.verdict().description() : ofMaster.message();
-        return new ClusterStatus(conditions, diagnosis.verdict().masterOrNull(), readiness, verdict);
+        String detection = ofMaster == null ? diagnosis.detection().description() : ofMaster.message();
+        return new ClusterStatus(conditions, diagnosis.detection().masterOrNull(), readiness, detection);
     }
 
     private List<ActiveCondition> list() {
-        if (diagnosis.verdict().masterOrNull() != null) {
+        if (diagnosis.detection().masterOrNull() != null) {
             return Stream.ofNullable(diagnosis.ofMaster()).toList();
         }
         List<ActiveCondition> all = new ArrayList<>();
@@ -112,7 +112,7 @@ public record Conditions(
         if (hasWorkingMaster()) {
             unavailableFailover().ifPresent(all::add);
         }
-        if ((hasWorkingMaster() || diagnosis.verdict().condition() == Condition.WRITES_BLOCKED)
+        if ((hasWorkingMaster() || diagnosis.detection().condition() == Condition.WRITES_BLOCKED)
                 && cluster.roles().has(master(), RoleState.Flag.SEMI_SYNC_LEFT_ON)) {
             all.add(new ActiveCondition(
                     Condition.SEMI_SYNC_LEFT_ON, null, ConditionText.semiSyncLeftOn(cluster.alias(), master()), ""));
@@ -123,7 +123,7 @@ public record Conditions(
                     && !cluster.isChangingMaster()
                     && !blockerOfMaster().equals(Optional.of(blocker))) {
                 // do not offer resume, after which the leader would take the unconfirmed master for the real one
-                boolean isUnconfirmed = diagnosis.verdict().condition() == Condition.UNCONFIRMED_MASTER;
+                boolean isUnconfirmed = diagnosis.detection().condition() == Condition.UNCONFIRMED_MASTER;
                 all.add(new ActiveCondition(
                         Condition.FAILOVER_UNAVAILABLE,
                         null,
@@ -165,8 +165,8 @@ public record Conditions(
                                     RebuildText.blocked(server, wait.message()),
                                     wait.command()));
         }
-        if (diagnosis.verdict().condition() == Condition.UNCONFIRMED_PROMOTION
-                && server.equals(diagnosis.verdict().server())) {
+        if (diagnosis.detection().condition() == Condition.UNCONFIRMED_PROMOTION
+                && server.equals(diagnosis.detection().server())) {
             return Optional.empty(); // do not advise erasing what may be the master
         }
         boolean isIncomplete = roles.has(server, RoleState.Flag.INCOMPLETE);
@@ -212,7 +212,7 @@ public record Conditions(
         Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
         Reparent.Wait wait = reparent.progress().waitingFor();
         if (wait != null) {
-            Condition seen = diagnosis.verdict().condition();
+            Condition seen = diagnosis.detection().condition();
             return Optional.of(
                     reparent.isFailover()
                             ? blocked(Condition.DEAD_MASTER, ConditionText.FAILOVER_BLOCKED, Blocker.of(wait))
@@ -228,7 +228,7 @@ public record Conditions(
 
     /** With automatic failover, the advice is what the leader does, or why it does nothing. */
     private Optional<ActiveCondition> ofMaster() {
-        Condition seen = diagnosis.verdict().condition();
+        Condition seen = diagnosis.detection().condition();
         if (seen == Condition.MASTER_READ_ONLY && cluster.isChangingMaster() && !cluster.isDemoting()) {
             return Optional.of(new ActiveCondition(seen, null, ConditionText.BEING_PROMOTED, ""));
         }
@@ -248,12 +248,12 @@ public record Conditions(
                 ? ConditionText.automaticFailoverTo(
                         ready.candidate(), cluster.policy().timing())
                 : ConditionText.AUTOMATIC_FAILOVER_ON;
-        return Optional.of(new ActiveCondition(seen, null, diagnosis.verdict().description() + ": " + reaction, ""));
+        return Optional.of(new ActiveCondition(seen, null, diagnosis.detection().description() + ": " + reaction, ""));
     }
 
     /** What keeps the leader from replacing a dead master, or from making a restarted one writable. */
     private Optional<Blocker> blockerOfMaster() {
-        return switch (diagnosis.verdict().condition()) {
+        return switch (diagnosis.detection().condition()) {
             case DEAD_MASTER -> blockers().stream()
                     .filter(blocker -> isDiagnosisCurrent())
                     .findFirst();
@@ -333,7 +333,7 @@ public record Conditions(
     }
 
     private boolean hasWorkingMaster() {
-        return WORKING_MASTER.contains(diagnosis.verdict().condition()) && !cluster.isChangingMaster();
+        return WORKING_MASTER.contains(diagnosis.detection().condition()) && !cluster.isChangingMaster();
     }
 
     /** After a publication, the diagnosis is about the previous master until the next round. */

@@ -7,7 +7,7 @@ import io.heliograph.daemon.db.Prerequisite;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
 import io.heliograph.daemon.ha.detect.ClusterHealth;
-import io.heliograph.daemon.ha.detect.PromotionDetector.Verdict;
+import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ConditionText;
@@ -40,28 +40,28 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the probes of all nodes show about a cluster. {@link Conditions} adds what the log and the readiness know.
  *
- * @param verdict who the master is, and its condition
+ * @param detection who the master is, and its condition
  * @param master the master that was published at the time; null if that does not matter
- * @param ofMaster the verdict's condition, with advice; null if it has none, or only repeats one of the replicas
+ * @param ofMaster the detection's condition, with advice; null if it has none, or only repeats one of the replicas
  * @param ofReplicas the faults of the other servers, in the cluster's order
  */
 public record Diagnosis(
-        Verdict verdict,
+        Detection detection,
         @Nullable HostPort master,
         @Nullable ActiveCondition ofMaster,
         List<ActiveCondition> ofReplicas) {
 
-    public static final Diagnosis NONE = new Diagnosis(Verdict.keep(Condition.NONE), null, null, List.of());
+    public static final Diagnosis NONE = new Diagnosis(Detection.keep(Condition.NONE), null, null, List.of());
 
     /** Whether the master is as published, and no server has a fault. */
     public boolean isHealthy() {
-        return verdict.equals(NONE.verdict) && ofReplicas.isEmpty();
+        return detection.equals(NONE.detection) && ofReplicas.isEmpty();
     }
 
     /** The same diagnosis without a new master. */
     public Diagnosis withoutProposal() {
         return new Diagnosis(
-                new Verdict(null, verdict.condition(), verdict.detail(), verdict.server()),
+                new Detection(null, detection.condition(), detection.detail(), detection.server()),
                 master,
                 ofMaster,
                 ofReplicas);
@@ -71,12 +71,12 @@ public record Diagnosis(
 
     /** A condition that no probe has revealed. */
     public static Diagnosis of(RegisteredCluster cluster, Condition condition) {
-        Verdict verdict = Verdict.keep(condition);
+        Detection detection = Detection.keep(condition);
         HostPort master = cluster.master().address();
         ActiveCondition shown = condition == Condition.NONE
                 ? null
-                : shown(verdict, Advice.text(condition, cluster.alias(), master), "");
-        return new Diagnosis(verdict, master, shown, List.of());
+                : shown(detection, Advice.text(condition, cluster.alias(), master), "");
+        return new Diagnosis(detection, master, shown, List.of());
     }
 
     /** For a cluster with a running reparent. */
@@ -85,60 +85,61 @@ public record Diagnosis(
         return of(cluster, isFailover ? Condition.FAILOVER_RUNNING : Condition.SWITCHOVER_RUNNING);
     }
 
-    private static ActiveCondition shown(Verdict verdict, String advice, String command) {
+    private static ActiveCondition shown(Detection detection, String advice, String command) {
         return new ActiveCondition(
-                verdict.condition(), verdict.server(), verdict.description() + ": " + advice, command);
+                detection.condition(), detection.server(), detection.description() + ": " + advice, command);
     }
 
     // ---- from the probes
 
     /**
-     * Adds the faults of the replicas, advice and commands to a verdict.
+     * Adds the faults of the replicas, advice and commands to a detection.
      *
      * @param before the last diagnosis. A replica's fault ends only when a newer probe contradicts it, which in a
      *     stable cluster can be late
      * @param millis the wall clock, in milliseconds since 1970
      */
     public static Diagnosis of(
-            RegisteredCluster cluster, Verdict seen, ClusterView view, Diagnosis before, long millis) {
+            RegisteredCluster cluster, Detection seen, ClusterView view, Diagnosis before, long millis) {
         HostPort master = cluster.master().address();
-        Verdict verdict = seen.condition() == Condition.DEAD_MASTER && cluster.isInMaintenance(master, millis)
-                ? new Verdict(
+        Detection detection = seen.condition() == Condition.DEAD_MASTER && cluster.isInMaintenance(master, millis)
+                ? new Detection(
                         seen.masterOrNull(),
                         Condition.MASTER_IN_MAINTENANCE,
                         ConditionText.masterInMaintenance(
                                 Blocker.until(cluster.restrictions().pausedUntil(master))))
                 : seen;
         // diagnose replicas only if the master is monitored and stays: their faults are relative to it
-        boolean isComparable = verdict.masterOrNull() == null && verdict.condition() != Condition.MASTER_UNMONITORED;
+        boolean isComparable =
+                detection.masterOrNull() == null && detection.condition() != Condition.MASTER_UNMONITORED;
         List<ActiveCondition> ofReplicas = new ArrayList<>();
         if (isComparable) {
             Candidates candidates = Candidates.forSwitchover(cluster, view, millis);
             // the usual advice could demote or erase the real master
-            Function<Verdict, ActiveCondition> withAdvice = verdict.condition() == Condition.UNCONFIRMED_MASTER
+            Function<Detection, ActiveCondition> withAdvice = detection.condition() == Condition.UNCONFIRMED_MASTER
                     ? fault -> shown(fault, Advice.PUBLISH_FIRST, "")
                     : fault -> explain(cluster, fault, view, millis);
             for (HostPort server : cluster.servers()) {
                 boolean isLate = view.get(server).state() == ProbeResult.State.NOT_PROBED
-                        && !view.isAlias(server)
+                        && !view.isSecondAddress(server)
                         && master.equals(before.master)
                         && !cluster.isInMaintenance(server, millis);
                 (isLate ? before.faultOf(server) : faultOf(server, cluster, view, candidates, withAdvice))
-                        .filter(fault -> !server.equals(verdict.server()))
+                        .filter(fault -> !server.equals(detection.server()))
                         .ifPresent(ofReplicas::add);
             }
         }
-        boolean isSilent = verdict.condition() == Condition.NONE
-                || (verdict.server() == null
-                        && ofReplicas.stream().anyMatch(each -> each.kind() == verdict.condition()));
-        ActiveCondition ofMaster = isSilent ? null : explain(cluster, verdict, view, millis);
+        boolean isSilent = detection.condition() == Condition.NONE
+                || (detection.server() == null
+                        && ofReplicas.stream().anyMatch(each -> each.kind() == detection.condition()));
+        ActiveCondition ofMaster = isSilent ? null : explain(cluster, detection, view, millis);
         if (ofMaster != null
                 && ofMaster.kind() == Condition.WRITES_BLOCKED
                 && awaitsAck(view.get(master).server())) {
             // a summary shows only this condition, which is the most severe
             ofMaster = ofMaster.withMessage(ConditionText.afterFaultsOfReplicas(ofReplicas, ofMaster.message()));
         }
-        return new Diagnosis(verdict, master, ofMaster, List.copyOf(ofReplicas));
+        return new Diagnosis(detection, master, ofMaster, List.copyOf(ofReplicas));
     }
 
     private static boolean awaitsAck(ServerStatus master) {
@@ -156,7 +157,7 @@ public record Diagnosis(
             RegisteredCluster cluster,
             ClusterView view,
             Candidates candidates,
-            Function<Verdict, ActiveCondition> withAdvice) {
+            Function<Detection, ActiveCondition> withAdvice) {
         boolean isFormerMaster = cluster.roles().has(server, Flag.REPLACED);
         if (isFormerMaster && view.get(server).bypassesReadOnly()) {
             return Optional.of(
@@ -167,7 +168,7 @@ public record Diagnosis(
                 .or(() -> divergence(server, cluster, view))
                 .or(() -> candidates
                         .faultOf(server)
-                        .map(fault -> new Verdict(
+                        .map(fault -> new Detection(
                                 null,
                                 fault.condition(),
                                 ConditionText.faultOf(server, isFormerMaster, fault.blocker()),
@@ -179,7 +180,7 @@ public record Diagnosis(
      * For a server whose errant transactions keep it from replicating: they are the cause, and its other faults the
      * consequences.
      */
-    private static Optional<Verdict> divergence(HostPort server, RegisteredCluster cluster, ClusterView view) {
+    private static Optional<Detection> divergence(HostPort server, RegisteredCluster cluster, ClusterView view) {
         if (!cluster.roles().has(server, Flag.ERRANT) && !isDisconnectedAndAhead(server, cluster, view)) {
             return Optional.empty();
         }
@@ -200,7 +201,7 @@ public record Diagnosis(
         }
         GtidSet own = view.isReachable(server) ? former.ownMissingFrom(current) : GtidSet.NONE;
         if (!isKnown && !own.isEmpty()) {
-            return Optional.of(new Verdict(
+            return Optional.of(new Detection(
                     null,
                     Condition.ERRANT_TRANSACTIONS,
                     server + " " + ServerClauses.wouldSkipOwnTransactions(own),
@@ -208,7 +209,7 @@ public record Diagnosis(
         }
         String detail =
                 isKnown ? server + " " + ServerClauses.diverged(master, errant) : ConditionText.notRejoined(server);
-        return Optional.of(new Verdict(null, Condition.ERRANT_TRANSACTIONS, detail, server));
+        return Optional.of(new Detection(null, Condition.ERRANT_TRANSACTIONS, detail, server));
     }
 
     private static boolean isDisconnectedAndAhead(HostPort server, RegisteredCluster cluster, ClusterView view) {
@@ -221,32 +222,33 @@ public record Diagnosis(
                 && !ErrantTransactions.missingOnMaster(cluster, server, view).isEmpty();
     }
 
-    private static ActiveCondition explain(RegisteredCluster cluster, Verdict verdict, ClusterView view, long millis) {
+    private static ActiveCondition explain(
+            RegisteredCluster cluster, Detection detection, ClusterView view, long millis) {
         String alias = cluster.alias();
         List<HostPort> servers = cluster.servers();
         HostPort server =
-                Objects.requireNonNullElse(verdict.server(), cluster.master().address());
-        Condition condition = verdict.condition();
-        if (verdict.server() != null && !servers.contains(server)) {
+                Objects.requireNonNullElse(detection.server(), cluster.master().address());
+        Condition condition = detection.condition();
+        if (detection.server() != null && !servers.contains(server)) {
             // suggest the history: the operator should see who published this server before the nodes log in to it
             ActiveCondition unmonitored =
-                    shown(verdict, Advice.text(Condition.MASTER_UNMONITORED, alias, server), Commands.history(alias));
+                    shown(detection, Advice.text(Condition.MASTER_UNMONITORED, alias, server), Commands.history(alias));
             boolean leadsAway =
                     condition == Condition.MASTER_UNMONITORED && view.results().anyMatch(ProbeResult::writable);
             return leadsAway ? unmonitored.withSeverity(Severity.CRITICAL) : unmonitored;
         }
         if (condition == Condition.UNCONFIRMED_PROMOTION && cluster.roles().has(server, Flag.INCOMPLETE)) {
             // a restored group may not know that its rebuild has finished
-            return shown(verdict, Advice.acceptBeforePublish(alias, server), "");
+            return shown(detection, Advice.acceptBeforePublish(alias, server), "");
         }
         if (isUnfilled(cluster, server, view)) {
-            return shown(verdict, Advice.fill(alias, server), command(cluster, condition, server, view, millis));
+            return shown(detection, Advice.fill(alias, server), command(cluster, condition, server, view, millis));
         }
         if (mayNeedOnlyRejoin(cluster, condition, server, view)
                 && !cluster.roles().has(server, Flag.NEEDS_PURGED)
                 && cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL
                 && RejoinCheck.blocker(cluster, view, server).isEmpty()) {
-            return explainRejoin(cluster, verdict, server, view);
+            return explainRejoin(cluster, detection, server, view);
         }
         String skipsStart = view.get(server).server().findings().get(Prerequisite.REPLICATION_AT_STARTUP);
         if (condition == Condition.REPLICATION_STOPPED
@@ -256,24 +258,24 @@ public record Diagnosis(
             boolean canRejoin = !cluster.roles().has(server, Flag.REJOIN)
                     && RejoinCheck.blocker(cluster, view, server).isEmpty();
             return shown(
-                    verdict, Advice.startAfterRestart(skipsStart), canRejoin ? Commands.rejoin(alias, server) : "");
+                    detection, Advice.startAfterRestart(skipsStart), canRejoin ? Commands.rejoin(alias, server) : "");
         }
         if (condition == Condition.UNREACHABLE_MASTER
                 && Membership.isMasterDead(server, Membership.knownFromLog(cluster), view)) {
             return shown(
-                    verdict,
+                    detection,
                     ConditionText.DEATH_UNCONFIRMED,
                     command(cluster, Condition.DEAD_MASTER, server, view, millis));
         }
         Optional<HostPort> ahead =
                 condition == Condition.MASTER_READ_ONLY ? holderOfLostTransactions(server, view) : Optional.empty();
         if (ahead.isPresent()) {
-            return shown(verdict, Advice.promoteInstead(ahead.get()), Commands.failover(alias));
+            return shown(detection, Advice.promoteInstead(ahead.get()), Commands.failover(alias));
         }
         if (condition == Condition.MASTER_READ_ONLY
                 && cluster.policy().isAutomatic()
                 && Durability.mayHaveLostCommits(cluster, view)) {
-            return shown(verdict, Advice.promoteAfterPossibleLoss(server), Commands.failover(alias));
+            return shown(detection, Advice.promoteAfterPossibleLoss(server), Commands.failover(alias));
         }
         String advice = Advice.text(condition, alias, server);
         if (condition == Condition.ERRANT_TRANSACTIONS) {
@@ -287,7 +289,7 @@ public record Diagnosis(
                 && servers.size() <= 2) {
             advice += ConditionText.NEEDS_REPLACEMENT;
         }
-        return shown(verdict, advice, command(cluster, condition, server, view, millis));
+        return shown(detection, advice, command(cluster, condition, server, view, millis));
     }
 
     /**
@@ -383,14 +385,14 @@ public record Diagnosis(
 
     /** For a server that does not replicate, and whose GTID set allows it to rejoin. */
     private static ActiveCondition explainRejoin(
-            RegisteredCluster cluster, Verdict verdict, HostPort server, ClusterView view) {
+            RegisteredCluster cluster, Detection detection, HostPort server, ClusterView view) {
         Map<HostPort, ServerStatus> statuses = view.reachable().stream()
                 .collect(Collectors.toMap(each -> each, each -> view.get(each).server()));
         if (Replicas.hasChangedIdentity(cluster, server, statuses)) {
-            return shown(verdict, Advice.acceptBeforeRejoin(cluster.alias(), server), "");
+            return shown(detection, Advice.acceptBeforeRejoin(cluster.alias(), server), "");
         }
         return cluster.roles().has(server, Flag.REJOIN)
-                ? shown(verdict, Advice.REJOIN_IS_PENDING, "")
-                : shown(verdict, Advice.rejoin(cluster.alias(), server), Commands.rejoin(cluster.alias(), server));
+                ? shown(detection, Advice.REJOIN_IS_PENDING, "")
+                : shown(detection, Advice.rejoin(cluster.alias(), server), Commands.rejoin(cluster.alias(), server));
     }
 }

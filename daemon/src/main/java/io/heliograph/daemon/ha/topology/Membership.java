@@ -66,7 +66,7 @@ public final class Membership {
         this.isDead = !isSameServer
                 || (master.isDown()
                         && !view.isHeardByReplica(published)
-                        && !view.aliases().containsValue(published)
+                        && !view.secondAddresses().containsValue(published)
                         && master.history().sentMillis() >= lastWritableMillis - PARTITION_THRESHOLD_MILLIS);
     }
 
@@ -85,7 +85,7 @@ public final class Membership {
         ServerStatus last =
                 probe.isReachable() ? probe.server() : probe.history().received();
         return master.server().timeline() > 0
-                || published.equals(view.aliases().get(server))
+                || published.equals(view.secondAddresses().get(server))
                 || master.server().id().equals(last.id());
     }
 

@@ -141,12 +141,12 @@ public record Prerequisites(RegisteredCluster cluster, ClusterView view) {
 
     private Optional<Violation> otherAddressOf(HostPort server) {
         // during a reparent, a hook can reassign the master's virtual address to the candidate
-        if (view.aliases().isEmpty() || cluster.isChangingMaster() || !isMySql()) {
+        if (view.secondAddresses().isEmpty() || cluster.isChangingMaster() || !isMySql()) {
             return Optional.empty();
         }
         return servers()
-                .filter(other -> server.equals(view.aliases().get(other))
-                        || other.equals(view.aliases().get(server)))
+                .filter(other -> server.equals(view.secondAddresses().get(other))
+                        || other.equals(view.secondAddresses().get(server)))
                 .findFirst()
                 .map(other -> new Violation(Prerequisite.UNIQUE_IDENTITY, server, ServerClauses.secondAddress(other)));
     }

@@ -50,7 +50,7 @@ public final class ServerNames {
     public ProbeResult observe(HostPort address, ServerStatus status) {
         HostPort same = monitored(status).orElse(address);
         if (!same.equals(address)) {
-            return ProbeResult.alias(same, status.isWritable());
+            return ProbeResult.secondAddress(same, status.isWritable());
         }
         Map<HostPort, Source> sources = new LinkedHashMap<>();
         status.sources().forEach(source -> sources.putIfAbsent(sourceOf(address, status, source), source));

@@ -180,9 +180,9 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
             ClusterView merged = LiveController.merge(cluster, byNode.values());
             Candidates candidates = Candidates.forSwitchover(cluster, merged, System.currentTimeMillis());
             for (HostPort server : monitoring.servers()) {
-                ProbeResult probe = merged.isAlias(server)
-                        ? ProbeResult.alias(
-                                Objects.requireNonNull(merged.aliases().get(server)), false)
+                ProbeResult probe = merged.isSecondAddress(server)
+                        ? ProbeResult.secondAddress(
+                                Objects.requireNonNull(merged.secondAddresses().get(server)), false)
                         : merged.get(server);
                 GtidSet errant = errant(server, cluster, own);
                 ServerStatus status = own.get(server).server();
@@ -245,7 +245,7 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
                     Severity.WARNING, cluster.roles().runningRebuild(server).isPresent() ? "rebuilding" : "incomplete");
         } else if (!isMaster && cluster.isInMaintenance(server, System.currentTimeMillis()) && !probe.writable()) {
             return new Verdict(null, probe.isReachable() ? "in maintenance" : "in maintenance, unreachable");
-        } else if (probe.isAlias()) {
+        } else if (probe.isSecondAddress()) {
             return new Verdict(null, "second address");
         }
         Severity fault = isMaster ? Severity.CRITICAL : Severity.WARNING;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.Source;
-import io.heliograph.daemon.ha.detect.PromotionDetector.Verdict;
+import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -170,11 +170,11 @@ class DecisionTableTest {
         return new ClusterView(ClusterView.Basis.MAJORITY, all, new HashSet<>(all.keySet()), Map.of(), Map.of());
     }
 
-    private static Verdict decide(String servers, int reported) {
+    private static Detection decide(String servers, int reported) {
         return decide(servers, reported, 0);
     }
 
-    private static Verdict decide(String servers, int reported, int unknown) {
+    private static Detection decide(String servers, int reported, int unknown) {
         Map<HostPort, ServerStatus> known = new HashMap<>();
         ClusterView view = view(servers);
         view.servers()
@@ -189,9 +189,9 @@ class DecisionTableTest {
     @ParameterizedTest
     @MethodSource("rows")
     void when_servers_are_observed_then_master_and_condition_are_those_of_the_table(Row row) {
-        Verdict verdict = decide(row.servers(), row.reported());
-        assertThat(verdict.newMaster().orElse(MASTER)).isEqualTo(server((char) ('0' + row.master())));
-        assertThat(verdict.condition()).isEqualTo(row.condition());
+        Detection detection = decide(row.servers(), row.reported());
+        assertThat(detection.newMaster().orElse(MASTER)).isEqualTo(server((char) ('0' + row.master())));
+        assertThat(detection.condition()).isEqualTo(row.condition());
     }
 
     /** A compromised replica could otherwise replace a healthy master. */
@@ -233,10 +233,10 @@ class DecisionTableTest {
 
     @Test
     void when_a_reported_server_is_rejected_then_the_advice_is_about_the_server_with_the_problem() {
-        Verdict verdict = decide("1x 2r<1 3Wc", 2);
-        assertThat(verdict.detail()).startsWith("db2:3306 was reported as promoted, but is read-only");
-        assertThat(verdict.condition()).isEqualTo(Condition.UNCONFIRMED_PROMOTION);
-        assertThat(verdict.server()).isEqualTo(server('3'));
+        Detection detection = decide("1x 2r<1 3Wc", 2);
+        assertThat(detection.detail()).startsWith("db2:3306 was reported as promoted, but is read-only");
+        assertThat(detection.condition()).isEqualTo(Condition.UNCONFIRMED_PROMOTION);
+        assertThat(detection.server()).isEqualTo(server('3'));
     }
 
     @Test

@@ -48,12 +48,12 @@ class ClusterViewTest {
         ClusterView view = ClusterView.of(
                 ClusterView.Basis.OWN_PROBES,
                 List.of(DB1, unprobed, virtual),
-                Map.of(DB1, ProbeResult.reachable(true, null, false), virtual, ProbeResult.alias(DB1, true)));
+                Map.of(DB1, ProbeResult.reachable(true, null, false), virtual, ProbeResult.secondAddress(DB1, true)));
 
         assertThat(view.servers().keySet()).containsExactly(DB1, unprobed);
         assertThat(view.reachable()).containsExactly(DB1);
         assertThat(view.isDown(unprobed)).isFalse();
-        assertThat(view.aliases()).containsExactly(Map.entry(virtual, DB1));
+        assertThat(view.secondAddresses()).containsExactly(Map.entry(virtual, DB1));
     }
 
     @Test

@@ -8,7 +8,7 @@ import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
-import io.heliograph.daemon.ha.detect.PromotionDetector.Verdict;
+import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
@@ -56,7 +56,7 @@ class ConditionsTest {
 
     private static ClusterStatus status(Condition condition, FailoverPolicy policy, Readiness readiness) {
         RegisteredCluster cluster = cluster(DB1, policy, null);
-        return status(cluster, Diagnosis.of(cluster, Verdict.keep(condition), VIEW, Diagnosis.NONE, 0), readiness, 0);
+        return status(cluster, Diagnosis.of(cluster, Detection.keep(condition), VIEW, Diagnosis.NONE, 0), readiness, 0);
     }
 
     private static ClusterStatus status(
@@ -164,7 +164,7 @@ class ConditionsTest {
                         isLossless
                                 ? FailoverPolicy.lossless(new SemiSync(servers, 1, 1), List.of())
                                 : FailoverPolicy.NONE);
-        return Diagnosis.of(cluster, new Verdict(null, condition, "", DB2), VIEW, Diagnosis.NONE, 0)
+        return Diagnosis.of(cluster, new Detection(null, condition, "", DB2), VIEW, Diagnosis.NONE, 0)
                 .ofMaster()
                 .message();
     }

@@ -1,0 +1,171 @@
+package io.heliograph.fsm;
+
+import io.heliograph.command.Command.SetMaster;
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.Reparent;
+import io.heliograph.fsm.CommandResult.Done;
+import io.heliograph.kv.Revision;
+import io.heliograph.kv.WriteSet;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Writes masters to the desired state and the history, and tells the {@link StateListener} which keys have changed. */
+final class Publisher {
+
+    private final StateListener listener;
+
+    /**
+     * The write sets of the new masters in the entry that is being applied. Delivery learns of them last, because it
+     * looks them up in the history.
+     */
+    private final List<String> publishedHeads = new ArrayList<>();
+
+    /** The indexes in the revisions of those among them that have replaced another master. */
+    private final Set<Long> masterChanges = new TreeSet<>();
+
+    Publisher(StateListener listener) {
+        this.listener = listener;
+    }
+
+    /** Announces the write sets with these head keys at once. */
+    void announce(List<String> heads) {
+        listener.changed(heads);
+    }
+
+    /** Call when a whole log entry has been applied. */
+    void announceNewMasters() {
+        if (!publishedHeads.isEmpty()) {
+            listener.changed(List.copyOf(publishedHeads));
+        }
+        masterChanges.forEach(listener::masterChanged);
+        forgetNewMasters();
+    }
+
+    void forgetNewMasters() {
+        publishedHeads.clear();
+        masterChanges.clear();
+    }
+
+    Done publishNewMaster(
+            ReplicatedState now,
+            long index,
+            SetMaster command,
+            Optional<RegisteredCluster> known,
+            @Nullable Reparent reparent,
+            MasterChange.Kind kind,
+            String by) {
+        return publishNewMaster(now, Revision.of(now.epoch(), index), null, command, known, reparent, kind, by);
+    }
+
+    /** @param inherited see {@link DesiredState#inherited(String)}; null for a master that this group has decided on */
+    Done publishNewMaster(
+            ReplicatedState now,
+            Revision revision,
+            @Nullable Revision inherited,
+            SetMaster command,
+            Optional<RegisteredCluster> known,
+            @Nullable Reparent reparent,
+            MasterChange.Kind kind,
+            String by) {
+        // false if the same master is published after its keys were blank
+        boolean isChange = known.filter(
+                        old -> !old.master().address().equals(command.master().address()))
+                .isPresent();
+        RegisteredCluster next = new RegisteredCluster(
+                command.alias(),
+                known.map(RegisteredCluster::name).orElse(command.master().address()),
+                command.prefix(),
+                command.master(),
+                revision,
+                Math.max(
+                        command.generation(),
+                        known.map(RegisteredCluster::generation).orElse(0L)),
+                // no server is eligible until the nodes have seen it replicate from the new master
+                known.flatMap(RegisteredCluster::monitoring)
+                        .map(monitoring -> isChange ? monitoring.withoutLastReplicas() : monitoring)
+                        .orElse(null),
+                known.map(RegisteredCluster::policy).orElse(FailoverPolicy.NONE),
+                reparent,
+                known.map(RegisteredCluster::restrictions).orElse(FailoverRestrictions.NONE));
+        if (isChange) {
+            // a reparent replaces this by the state that its leader has computed
+            next = next.withRoles(next.roles()
+                    .withoutRepointing()
+                    .withMaster(
+                            known.orElseThrow().master().address(),
+                            command.master().address()));
+        }
+        List<String> heads = new ArrayList<>();
+        WriteSet set = publish(now, next, command.decidedAt(), heads);
+        now.desired().inherited.compute(next.head(), (head, before) -> inherited);
+        if (isChange) {
+            now.history()
+                    .add(new MasterChange(
+                            command.alias(),
+                            kind,
+                            known.orElseThrow().master().address(),
+                            command.master().address(),
+                            command.reason(),
+                            revision,
+                            command.decidedAt(),
+                            by,
+                            reparent == null ? List.of() : reparent.timeline(),
+                            null));
+        }
+        publishedHeads.addAll(heads);
+        if (isChange) {
+            masterChanges.add(revision.index());
+        }
+        return new Done(revision, true, set.entries());
+    }
+
+    static WriteSet publish(ReplicatedState now, RegisteredCluster cluster, long decidedAt, List<String> changed) {
+        return publish(now, cluster, writeSet(cluster, decidedAt), changed);
+    }
+
+    /**
+     * @param changed receives the heads that changed
+     */
+    static WriteSet publish(ReplicatedState now, RegisteredCluster cluster, WriteSet set, List<String> changed) {
+        changed.addAll(now.desired().put(set));
+        now.clusters().put(cluster);
+        return set;
+    }
+
+    static WriteSet writeSet(RegisteredCluster cluster, long decidedAt) {
+        return new WriteSet(
+                cluster.revision(),
+                decidedAt,
+                WriteSet.Action.SET,
+                cluster.master().entries(cluster.prefix(), cluster.alias()));
+    }
+
+    Done blank(ReplicatedState now, long index, RegisteredCluster known, long decidedAt) {
+        RegisteredCluster cluster = known.withRevision(Revision.of(now.epoch(), index));
+        WriteSet set = writeSet(cluster, decidedAt).blank();
+        now.clusters().put(cluster);
+        listener.changed(now.desired().put(set));
+        return new Done(set.revision(), true, set.entries());
+    }
+
+    /** Refills the blank keys of a cluster with its last master. */
+    Done refill(ReplicatedState now, long index, RegisteredCluster cluster) {
+        List<String> heads = new ArrayList<>();
+        WriteSet set = publish(now, cluster.withRevision(Revision.of(now.epoch(), index)), 0, heads);
+        listener.changed(heads);
+        return new Done(set.revision(), true, set.entries());
+    }
+
+    Done delete(ReplicatedState now, long index, WriteSet set) {
+        Revision revision = Revision.of(now.epoch(), index);
+        List<String> heads = now.desired().put(WriteSet.deletion(revision, set.keys()));
+        now.desired().inherited.remove(set.head());
+        listener.changed(heads);
+        return new Done(revision, true, List.of(), set.keys());
+    }
+}

@@ -1,0 +1,163 @@
+package io.heliograph.fsm;
+
+import static io.heliograph.fsm.Results.callerOrOperator;
+import static io.heliograph.fsm.Results.concurrentChange;
+import static io.heliograph.fsm.Results.outOfService;
+import static io.heliograph.fsm.Results.unknownCluster;
+import static io.heliograph.fsm.Results.withoutKeys;
+
+import io.heliograph.command.Command.AbortRebuild;
+import io.heliograph.command.Command.Acknowledge;
+import io.heliograph.command.Command.BeginRebuild;
+import io.heliograph.command.Command.DeclareStopped;
+import io.heliograph.command.Command.Rejoin;
+import io.heliograph.command.Command.SetKnown;
+import io.heliograph.command.Command.SetRoleState;
+import io.heliograph.command.KnownServer;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.RoleState;
+import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.Step;
+import io.heliograph.net.HostPort;
+import java.util.List;
+import java.util.Optional;
+
+/** Applies the commands that record the identities, roles and rebuilds of servers. They write no keys. */
+final class ServerCommands {
+
+    private ServerCommands() {}
+
+    static CommandResult setKnown(ReplicatedState now, SetKnown command) {
+        Optional<RegisteredCluster> known = ClusterCommands.stillCurrent(now, command.alias(), command.revision());
+        known.ifPresent(cluster -> {
+            Monitoring monitoring = cluster.monitoring().orElseThrow();
+            List<HostPort> eligible = command.known().stream()
+                    .map(KnownServer::server)
+                    .filter(server -> !server.equals(cluster.master().address()))
+                    .toList();
+            now.clusters().put(cluster.withMonitoring(monitoring.withKnown(eligible, command.known())));
+        });
+        return withoutKeys(known.isPresent());
+    }
+
+    static CommandResult setRoleState(ReplicatedState now, SetRoleState command) {
+        Optional<RegisteredCluster> known = now.clusters()
+                .get(command.alias())
+                .filter(cluster -> cluster.monitoring().isPresent()
+                        && cluster.revision().value() == command.revision()
+                        && cluster.roles().version() == command.state().version());
+        known.ifPresent(
+                cluster -> now.clusters().put(withoutErasedIdentities(cluster).withRoles(command.state())));
+        return withoutKeys(known.isPresent());
+    }
+
+    private static RegisteredCluster withoutErasedIdentities(RegisteredCluster cluster) {
+        Monitoring monitoring = cluster.monitoring().orElseThrow();
+        List<HostPort> erased = cluster.roles().restartingWithCopy();
+        return cluster.withMonitoring(monitoring.withKnown(
+                monitoring.lastReplicas().stream()
+                        .filter(server -> !erased.contains(server))
+                        .toList(),
+                monitoring.known().stream()
+                        .filter(each -> !erased.contains(each.server()))
+                        .toList()));
+    }
+
+    static CommandResult beginRebuild(ReplicatedState now, BeginRebuild command, String by) {
+        RegisteredCluster cluster = now.clusters().get(command.alias()).orElse(null);
+        if (cluster == null || cluster.monitoring().isEmpty()) {
+            return unknownCluster(command.alias());
+        }
+        HostPort server = command.server();
+        HostPort donor = command.plan().donor();
+        RoleState roles = cluster.roles();
+        if (roles.runningRebuild(server).isPresent()) {
+            return outOfService(cluster, server);
+        }
+        boolean isCurrent = cluster.master().address().equals(command.master())
+                && !cluster.isChangingMaster()
+                && cluster.servers().containsAll(List.of(server, donor));
+        boolean isBusy = roles.isOutOfService(donor)
+                || roles.recipientOf(donor).isPresent()
+                || roles.recipientOf(server).isPresent();
+        if (!isCurrent || isBusy || server.equals(command.master()) || server.equals(donor)) {
+            return concurrentChange(command.alias());
+        }
+        Step started = new Step(command.decidedAt(), Step.Type.STARTED, "rebuild started by " + callerOrOperator(by));
+        return ClusterCommands.updateMonitored(
+                now,
+                command.alias(),
+                unused -> cluster.withRoles(roles.withNewRebuild(server, command.plan(), started)));
+    }
+
+    static CommandResult abortRebuild(ReplicatedState now, AbortRebuild command, String by) {
+        Step aborted = new Step(command.decidedAt(), Step.Type.ABORTED, "aborted by " + callerOrOperator(by));
+        return ClusterCommands.updateMonitored(
+                now,
+                command.alias(),
+                cluster -> cluster.roles().runningRebuild(command.server()).isEmpty()
+                        ? cluster
+                        : cluster.withRoles(cluster.roles().withEndedRebuild(command.server(), aborted)));
+    }
+
+    static CommandResult rejoin(ReplicatedState now, Rejoin command) {
+        HostPort server = command.server();
+        boolean isOutdated = now.clusters()
+                .get(command.alias())
+                .filter(cluster -> cluster.isDemoting()
+                        || !cluster.master().address().equals(command.master())
+                        || server.equals(command.master())
+                        || cluster.roles().isOutOfService(server)
+                        || cluster.monitoring()
+                                .filter(each -> !each.servers().contains(server))
+                                .isPresent())
+                .isPresent();
+        return isOutdated
+                ? concurrentChange(command.alias())
+                : ClusterCommands.updateMonitored(
+                        now,
+                        command.alias(),
+                        cluster -> cluster.withRoles(cluster.roles()
+                                .without(server, Flag.ERRANT)
+                                .with(server, Flag.REJOIN, Flag.START_RECEIVER, Flag.START_APPLIER)));
+    }
+
+    static CommandResult declareStopped(ReplicatedState now, DeclareStopped command) {
+        return ClusterCommands.updateMonitored(
+                now,
+                command.alias(),
+                cluster -> cluster.roles().has(command.server(), Flag.MEMBER)
+                                && !cluster.roles().has(command.server(), Flag.DECLARED_STOPPED)
+                        ? cluster.withRoles(cluster.roles().with(command.server(), Flag.DECLARED_STOPPED))
+                        : cluster);
+    }
+
+    static CommandResult acknowledge(ReplicatedState now, Acknowledge command) {
+        HostPort server = command.server();
+        RegisteredCluster known = now.clusters().get(command.alias()).orElse(null);
+        if (known != null
+                && server != null
+                && (known.roles().runningRebuild(server).isPresent()
+                        || known.roles().has(server, Flag.STOP_CLONE))) {
+            return outOfService(known, server);
+        }
+        return ClusterCommands.updateMonitored(now, command.alias(), cluster -> {
+            if (server == null) {
+                return cluster.withRestrictions(cluster.restrictions().withCooldownUntil(0));
+            }
+            Monitoring monitoring = cluster.monitoring().orElseThrow();
+            List<KnownServer> others = monitoring.known().stream()
+                    .filter(each -> !each.server().equals(server))
+                    .toList();
+            RegisteredCluster accepted =
+                    cluster.withMonitoring(monitoring.withKnown(monitoring.lastReplicas(), others));
+            RoleState roles = cluster.roles()
+                    .without(server, Flag.MAY_HAVE_DIVERGED, Flag.INCOMPLETE)
+                    .withAmbiguousGtids(server, "")
+                    .withErrantGtids(server, "")
+                    .withMissingSchemas(
+                            server, cluster.roles().of(server).missingSchemas().accepted());
+            return roles.equals(cluster.roles()) ? accepted : accepted.withRoles(roles);
+        });
+    }
+}

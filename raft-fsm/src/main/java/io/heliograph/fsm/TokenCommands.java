@@ -1,0 +1,70 @@
+package io.heliograph.fsm;
+
+import static io.heliograph.fsm.Results.withoutKeys;
+
+import io.heliograph.command.AccessToken;
+import io.heliograph.command.Command.RevokeToken;
+import io.heliograph.fsm.CommandResult.Reason;
+import io.heliograph.fsm.CommandResult.Refused;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/** Applies the commands that create and revoke access tokens. */
+final class TokenCommands {
+
+    private TokenCommands() {}
+
+    /** Expired tokens are kept as long as there is room, so that operators see why a tool is rejected. */
+    static CommandResult createToken(ReplicatedState now, AccessToken token) {
+        Map<String, AccessToken> next = new HashMap<>(now.tokens().byName());
+        AccessToken known = next.get(token.name());
+        if (known != null && !known.isExpired(token.createdAt())) {
+            boolean isSame = known.hash().equals(token.hash())
+                    && known.role().equals(token.role())
+                    && known.clusters().equals(token.clusters())
+                    && (known.expiresAt() == 0) == (token.expiresAt() == 0);
+            return isSame
+                    ? withoutKeys(false)
+                    : new Refused(
+                            Reason.TOKEN_REFUSED,
+                            "there is a token '" + token.name() + "'; revoke it first, or choose another name",
+                            null);
+        }
+        if (next.size() >= AccessTokens.MAX) {
+            next.values().removeIf(each -> each.isExpired(token.createdAt()));
+        }
+        if (next.size() >= AccessTokens.MAX) {
+            return new Refused(
+                    Reason.TOKEN_REFUSED, "there are " + AccessTokens.MAX + " tokens; revoke some first", null);
+        }
+        next.put(token.name(), token);
+        now.setTokens(new AccessTokens(next, now.tokens().revoked()));
+        return withoutKeys(true);
+    }
+
+    static CommandResult revokeToken(ReplicatedState now, RevokeToken command) {
+        Map<String, AccessToken> next = new HashMap<>(now.tokens().byName());
+        Set<String> revoked = new HashSet<>(now.tokens().revoked());
+        boolean mayBeLastAdmin = !command.otherAdmins().isEmpty();
+        if (mayBeLastAdmin && revoked.containsAll(command.otherAdmins())) {
+            return new Refused(
+                    Reason.TOKEN_REFUSED,
+                    "'" + command.name()
+                            + "' is the only token that can always create others; create another one first",
+                    null);
+        }
+        AccessToken known = next.remove(command.name());
+        if (known == null && command.fileHashes().isEmpty()) {
+            return new Refused(Reason.UNKNOWN_TOKEN, "there is no token '" + command.name() + "'", null);
+        }
+        if (known != null && mayBeLastAdmin) {
+            // the commands that revoke the other administrators name this one by its hash
+            revoked.add(known.hash());
+        }
+        boolean hasNewRevocation = revoked.addAll(command.fileHashes());
+        now.setTokens(new AccessTokens(next, revoked));
+        return withoutKeys(known != null || hasNewRevocation);
+    }
+}

@@ -79,6 +79,11 @@ final class Context {
         return moment().nanos() - start.nanos() < duration.toNanos();
     }
 
+    /** Whether the sample exists, and was received at most {@code limit} ago. */
+    boolean isFresh(@Nullable Sample<?> sample, Duration limit) {
+        return sample != null && !moment().isAfter(sample.received().plus(limit));
+    }
+
     /** Null stands for "at once". */
     boolean hasCome(@Nullable Moment moment) {
         return moment == null || !moment.isAfter(moment());

@@ -424,22 +424,29 @@ public final class Controller {
     private void compose(Entry entry) {
         String alias = entry.cluster.alias();
         entry.shown = monitor.diagnosis(alias);
-        Readiness readiness = ask(alias, ClusterController::readiness).orElse(null);
+        Readiness readiness =
+                ask(alias, controller -> controller.forecasts().readiness()).orElse(null);
         ClusterStatus before = entry.status;
         ClusterStatus last = Objects.requireNonNullElse(before, ClusterStatus.INITIAL);
         ClusterStatus status = new Conditions(
                         entry.cluster,
                         entry.shown,
                         readiness,
-                        ask(alias, controller -> Optional.of(controller.handicaps()))
+                        ask(
+                                        alias,
+                                        controller -> Optional.of(
+                                                controller.forecasts().handicaps()))
                                 .orElse(List.of()),
                         ask(alias, controller -> Optional.of(controller.fullServers()))
                                 .orElse(List.of()),
-                        ask(alias, controller -> Optional.of(controller.unmetPrerequisites()))
+                        ask(
+                                        alias,
+                                        controller -> Optional.of(
+                                                controller.forecasts().unmetPrerequisites()))
                                 .orElse(List.of()),
                         monitor.demotionAge(alias))
                 .status(last, context.now().wall(), condition -> ask(
-                                alias, controller -> controller.withAcceptedCommand(condition))
+                                alias, controller -> controller.forecasts().withAcceptedCommand(condition))
                         .orElse(condition));
         for (ActiveCondition condition : status.conditions()) {
             if (last.conditions().stream().noneMatch(condition::isSameAs)) {
@@ -472,11 +479,11 @@ public final class Controller {
             return fence(fence.alias(), fence.reparentId());
         } else if (query instanceof Query.Assess assess) {
             catchUp(assess.alias());
-            return ask(assess.alias(), ClusterController::readiness);
+            return ask(assess.alias(), controller -> controller.forecasts().readiness());
         } else if (query instanceof Query.DryRunOf of) {
             catchUp(of.alias());
             DryRun dryRun = StateMachine.dryRun(context.state(), of.alias(), of.command());
-            return ask(of.alias(), controller -> controller.forecast(dryRun))
+            return ask(of.alias(), controller -> controller.forecasts().forecast(dryRun))
                     .orElseGet(() -> new Forecast(dryRun, null, Forecast.Reaction.NONE, List.of()));
         } else if (query instanceof Query.Probes last) {
             catchUp(last.alias());

@@ -97,7 +97,7 @@ final class Monitor {
     /** See {@link Priority#CHANGED}. */
     private static final Duration CHANGED_INTERVAL = Duration.ofSeconds(1);
     /**
-     * For a failover that is about to leave the queue. Must stay below the time for which {@link ClusterController}
+     * For a failover that is about to leave the queue. Must stay below the time for which {@link FailureDetector}
      * trusts a round.
      */
     private static final Duration QUEUED_INTERVAL = Duration.ofSeconds(3);

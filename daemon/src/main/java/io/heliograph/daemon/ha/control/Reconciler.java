@@ -8,7 +8,6 @@ import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
-import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Hook;
@@ -47,8 +46,6 @@ final class Reconciler {
 
     private static final Duration DRAIN_INTERVAL = Duration.ofSeconds(1);
 
-    private static final Duration EVENTS_INTERVAL = Duration.ofMinutes(1);
-
     /** When any of these changes, the leader forgets the results of its own operations. */
     private record Scope(long term, HostPort master, long reparentId, boolean isDemoting) {}
 
@@ -56,6 +53,7 @@ final class Reconciler {
     private final Context context;
     private final AdminLoop loop;
     private final Set<Hook> hooks;
+    private final Runnable onForget;
     private final RoleMemory memory = new RoleMemory();
     private final RebuildJobs rebuildJobs;
 
@@ -65,7 +63,6 @@ final class Reconciler {
     /** The last error on each server, so that retries do not repeat it in the log. */
     private final Map<HostPort, String> errors = new HashMap<>();
 
-    private final Map<HostPort, Moment> nextEventsRead = new HashMap<>();
     private @Nullable Moment nextDrain;
     private boolean isDraining;
 
@@ -74,11 +71,13 @@ final class Reconciler {
 
     private @Nullable Scope scope;
 
-    Reconciler(String alias, Context context, AdminLoop loop, Set<Hook> hooks) {
+    /** @param onForget called whenever the leader forgets the results of its operations */
+    Reconciler(String alias, Context context, AdminLoop loop, Set<Hook> hooks, Runnable onForget) {
         this.alias = alias;
         this.context = context;
         this.loop = loop;
         this.hooks = hooks;
+        this.onForget = onForget;
         this.rebuildJobs = new RebuildJobs(alias, context, memory.rebuilds(), loop::hurry);
     }
 
@@ -89,24 +88,6 @@ final class Reconciler {
 
     RoleMemory memory() {
         return memory;
-    }
-
-    /**
-     * Call for each successful periodic probe. A probe does not show a replica's scheduled events, so the leader reads
-     * them separately. On MySQL, {@code super_read_only} stops them (MySQL manual, "Server System Variables").
-     */
-    void refreshEvents(RegisteredCluster cluster, HostPort server, ServerStatus status) {
-        if (context.isLeader()
-                && cluster.policy().isAutomatic()
-                && !cluster.isReparenting()
-                && status.isReplicating()
-                && context.hasCome(nextEventsRead.get(server))
-                && status.flavor().canBypassReadOnly()) {
-            nextEventsRead.put(server, context.moment().plus(EVENTS_INTERVAL));
-            context.call(
-                    new Call.ReadEnabledEvents(server),
-                    read -> read.value().result().ifPresent(events -> memory.setRunsEvents(server, !events.isEmpty())));
-        }
     }
 
     /**
@@ -177,7 +158,7 @@ final class Reconciler {
             }
             scope = current;
             memory.forgetWork();
-            nextEventsRead.clear();
+            onForget.run();
         }
     }
 

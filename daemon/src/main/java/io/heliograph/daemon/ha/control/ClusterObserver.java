@@ -1,0 +1,124 @@
+package io.heliograph.daemon.ha.control;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.MasterEvidence;
+import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.plan.FencingOutlook;
+import io.heliograph.daemon.ha.plan.Ranking;
+import io.heliograph.daemon.ha.reparent.Assessment;
+import io.heliograph.daemon.ha.topology.Isolation;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
+import io.heliograph.net.HostPort;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What this node knows about one cluster. It combines the findings of the {@link FailureDetector} and the
+ * {@link Inspections}, so that the leader's decisions and the {@link Forecasts} have the same inputs.
+ */
+final class ClusterObserver {
+
+    private final String alias;
+    private final Context context;
+    private final ClusterController.Probes probes;
+    private final Controller.Settings settings;
+    private final Inspections inspections;
+    private @Nullable FailureDetector detector;
+
+    ClusterObserver(String alias, Context context, ClusterController.Probes probes, Controller.Settings settings) {
+        this.alias = alias;
+        this.context = context;
+        this.probes = probes;
+        this.settings = settings;
+        this.inspections = new Inspections(alias, context, probes);
+    }
+
+    Optional<RegisteredCluster> cluster() {
+        return clusterIn(context.state());
+    }
+
+    Optional<RegisteredCluster> clusterIn(ReplicatedState state) {
+        return state.clusters().get(alias).filter(cluster -> cluster.monitoring()
+                .isPresent());
+    }
+
+    /** The detector of the cluster's master. */
+    FailureDetector detector(RegisteredCluster cluster) {
+        HostPort master = cluster.master().address();
+        FailureDetector current = detector;
+        if (current == null || !current.master().equals(master)) {
+            current = new FailureDetector(alias, context, probes, master);
+            detector = current;
+            inspections.onNewMaster(master);
+        }
+        return current;
+    }
+
+    Inspections inspections(RegisteredCluster cluster) {
+        detector(cluster); // notices a new master
+        return inspections;
+    }
+
+    /** See {@link Inspections#expireReplicaEvents}. */
+    void expireReplicaEvents() {
+        inspections.expireReplicaEvents();
+    }
+
+    /** See {@link FailureDetector#refreshEvidence}. */
+    boolean refreshEvidence() {
+        return detector == null || detector.refreshEvidence();
+    }
+
+    /** See {@link FailureDetector#view}. */
+    ClusterView view(RegisteredCluster cluster) {
+        return detector(cluster).view(cluster);
+    }
+
+    /** See {@link FailoverTrigger#due}. */
+    Optional<Reparent> dueFailover(ReplicatedState state, RegisteredCluster cluster, ClusterView view) {
+        return new FailoverTrigger(
+                        cluster,
+                        view,
+                        detector(cluster).findings(cluster, view),
+                        () -> assess(state, cluster, view),
+                        context.now())
+                .due();
+    }
+
+    Assessment assess(ReplicatedState state, RegisteredCluster cluster, ClusterView view) {
+        FailureDetector current = detector(cluster);
+        List<MasterEvidence> evidence = current.evidence(cluster, view);
+        return new Assessment(
+                cluster,
+                view,
+                observations(cluster),
+                evidence,
+                Isolation.of(cluster, evidence, current.contactDuringOutage(view)),
+                probes.masterInterval(alias).toMillis(),
+                state.pausedUntil(cluster),
+                context.now().millis(),
+                new FencingOutlook(settings.hooks(), settings.hookTimeout(), inspections.privilegedUsers()),
+                context.isHeldByLimit(cluster),
+                current.localEvidence().hasLostSemiSync(),
+                current.isMasterDead());
+    }
+
+    Candidates.Observations observations(RegisteredCluster cluster) {
+        Inspections current = inspections(cluster);
+        return new Candidates.Observations(
+                current.missingPrivileges(), detector(cluster).excluded(), current.replicationLoginProblem());
+    }
+
+    Candidates candidates(RegisteredCluster cluster, ClusterView view) {
+        return Candidates.forReadiness(
+                cluster, view, observations(cluster), context.now().millis());
+    }
+
+    Optional<HostPort> likelyCandidate(RegisteredCluster cluster) {
+        ClusterView view = view(cluster);
+        return new Ranking(cluster, view).best(candidates(cluster, view).eligible());
+    }
+}

@@ -1,0 +1,338 @@
+package io.heliograph.daemon.ha.control;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Reparent.Fact;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.MasterEvidence;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.NodeContact;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.model.Report;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.ServerHistory;
+import io.heliograph.daemon.ha.model.Streak;
+import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.topology.DataLoss;
+import io.heliograph.daemon.ha.topology.ErrantTransactions;
+import io.heliograph.daemon.ha.topology.Evidence;
+import io.heliograph.daemon.ha.topology.Isolation;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.daemon.ha.topology.Witnesses;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Collects the evidence about one master, and decides whether it has failed. A new master gets a new detector. */
+final class FailureDetector {
+
+    /** The nodes and the replicas must agree for this long that the master is dead, however long it has been silent. */
+    private static final Duration DEAD_CONFIRMATION = Duration.ofMillis(200);
+
+    /** Silence proves nothing until a probe has timed out. */
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(2);
+
+    /** An older round says nothing about the master. */
+    private static final Duration ROUND_TTL = Duration.ofSeconds(5);
+
+    /** A failover that has waited for others begins only with a probe of its master that is this recent. */
+    private static final Duration PROBE_TTL = Duration.ofSeconds(3);
+
+    private final String alias;
+    private final Context context;
+    private final ClusterController.Probes probes;
+    private final HostPort master;
+    private final Evidence evidence;
+    private final Streak deadStreak = new Streak();
+
+    /** See {@link Isolation#isRefusing}. */
+    private final Streak refusing = new Streak();
+
+    /** See {@link Isolation#isPortClosed}. */
+    private final Streak portClosed = new Streak();
+
+    private @Nullable Sample<List<Report>> lastRound;
+
+    /** The {@link Witnesses#silence} in that round; null for none. */
+    private @Nullable Duration replicaSilence;
+
+    /** The master's status when it was last writable. A restart turns semi-sync off. */
+    private @Nullable ServerStatus lastWritable;
+
+    /**
+     * The process of a restarted master whose repromotion is blocked, because only a replica that cannot be
+     * promoted has its last transactions; otherwise empty. The leader begins no second repromotion of that process.
+     */
+    private String blockedRunId = "";
+
+    /** See {@link Candidates.Observations#excluded}. */
+    private Set<HostPort> excluded = Set.of();
+
+    /** The replicas that were not replicating in their last probe. */
+    private final Set<HostPort> stopped = new HashSet<>();
+
+    FailureDetector(String alias, Context context, ClusterController.Probes probes, HostPort master) {
+        this.alias = alias;
+        this.context = context;
+        this.probes = probes;
+        this.master = master;
+        this.evidence = new Evidence(master);
+    }
+
+    // ---- inputs
+
+    /** @param isFencing whether this node is fencing the master, which can still be writable with semi-sync off */
+    void onProbe(RegisteredCluster cluster, HostPort server, Sample<Outcome<ServerStatus>> result, boolean isFencing) {
+        evidence.observe(cluster, server, result);
+        if (!server.equals(master)) {
+            return;
+        }
+        Outcome<ServerStatus> probe = result.value();
+        if (!isFencing) {
+            probe.result()
+                    .filter(status -> status.isWritable() && status.blockedWrites() == null)
+                    .ifPresent(status -> lastWritable = status);
+        }
+        if (probe.state() == Outcome.State.OK && !cluster.isDemoting()) {
+            // the master can return, and die again, before the next monitoring round
+            deadStreak.observe(result, false);
+        }
+        if (probe.state() == Outcome.State.OK || probe.state() == Outcome.State.ERROR) {
+            refusing.observe(result, false);
+            portClosed.observe(result, false);
+            noteLocalNodes(cluster);
+        }
+        probe.result().ifPresent(status -> noteBlockedRepromotion(cluster, status));
+    }
+
+    /** See {@link ClusterController#onRound}. */
+    void onRound(
+            RegisteredCluster cluster, Sample<List<Report>> reports, boolean isMasterDead, @Nullable Duration silence) {
+        lastRound = reports;
+        replicaSilence = silence;
+        deadStreak.observe(reports, isMasterDead);
+        NodeContact contact = context.contactOf(reports);
+        refusing.observe(reports, Isolation.isRefusing(cluster, contact));
+        portClosed.observe(reports, Isolation.isPortClosed(cluster, contact));
+    }
+
+    private void noteLocalNodes(RegisteredCluster cluster) {
+        NodeContact contact = context.contact();
+        if (contact != null && cluster.policy().maxDataLossMillis() > 0) {
+            evidence.setLocalNodes(contact.nodesIn(Isolation.dataCentreOfMaster(cluster)));
+        }
+    }
+
+    /** Without this, {@code abort} would be followed by the same failover, with the same blocker. */
+    private void noteBlockedRepromotion(RegisteredCluster cluster, ServerStatus master) {
+        Reparent reparent = cluster.reparentOrNull();
+        Reparent.Wait wait = reparent == null ? null : reparent.progress().waitingFor();
+        if (master.isWritable()) {
+            blockedRunId = "";
+        } else if (reparent != null && cluster.isDemoting() && reparent.has(Fact.REPROMOTION)) {
+            boolean hasNoCandidate = wait != null && Blocker.of(wait).kind() == Blocker.Kind.NO_CANDIDATE;
+            blockedRunId = hasNoCandidate ? master.runId() : "";
+        }
+    }
+
+    /**
+     * Repeats the probe of the dead master if it is too old. Returns true if both it and the last round are recent
+     * enough to begin the failover.
+     */
+    boolean refreshEvidence() {
+        Moment deadSince = deadStreak.since().orElse(null);
+        if (deadSince == null) {
+            return true; // no failover is due
+        }
+        Moment oldest = Collections.max(List.of(deadSince, context.moment().plus(PROBE_TTL.negated())));
+        return probes.refreshProbeOfMaster(alias, oldest) && context.isFresh(lastRound, ROUND_TTL);
+    }
+
+    // ---- findings
+
+    HostPort master() {
+        return master;
+    }
+
+    /** What this node's own probes have shown. */
+    Evidence localEvidence() {
+        return evidence;
+    }
+
+    /** Whether the nodes and the replicas agree that the master is dead, for however short a time. */
+    boolean isMasterDead() {
+        return deadStreak.holds();
+    }
+
+    /** Since when {@link Isolation#isRefusing} has held; empty if it does not hold. */
+    Optional<Moment> refusingSince() {
+        return refusing.since();
+    }
+
+    /** The last monitoring round; null if it is too old, or the master is reachable. */
+    @Nullable
+    NodeContact contactDuringOutage(ClusterView view) {
+        Sample<List<Report>> round = lastRound;
+        return round != null && !view.isReachable(master) && context.isFresh(round, ROUND_TTL)
+                ? context.contactOf(round)
+                : null;
+    }
+
+    FailoverTrigger.Findings findings(RegisteredCluster cluster, ClusterView view) {
+        return new FailoverTrigger.Findings(
+                context.isFresh(lastRound, ROUND_TTL) && hasBeenDeadLongEnough(cluster, view),
+                lastRound != null,
+                lastWritable,
+                blockedRunId);
+    }
+
+    /** The master's status when it was last writable; null if this node has never seen it writable. */
+    @Nullable
+    ServerStatus lastWritable() {
+        return lastWritable;
+    }
+
+    /**
+     * A master that has crashed gets the failover delay. A silent one gets the stall timeout, from the start of its
+     * silence.
+     */
+    private boolean hasBeenDeadLongEnough(RegisteredCluster cluster, ClusterView view) {
+        Streak dead = deadStreak;
+        if (!dead.heldFor(DEAD_CONFIRMATION)) {
+            return false;
+        }
+        Duration deadFor = context.moment().since(dead.since().orElseThrow());
+        Duration lostByNodes =
+                Duration.ofMillis(DataLoss.of(evidence(cluster, view)).deathMillis());
+        Duration lostByReplicas = Objects.requireNonNullElse(replicaSilence, deadFor.plus(shortestNetTimeout(view)));
+        Duration untilReplicasNoticed = lostByNodes.minus(deadFor);
+        // silence cannot be noticed before a probe has timed out; behind a proxy, that is the only sign of a crash
+        boolean wasNoticedAtOnce = replicaSilence == null && untilReplicasNoticed.compareTo(PROBE_TIMEOUT) < 0;
+        boolean hasCrashed = wasNoticedAtOnce || portClosed.heldFor(failoverDelay(cluster));
+        boolean hasStalled =
+                Collections.min(List.of(lostByNodes, lostByReplicas)).compareTo(stallTimeout(cluster)) >= 0;
+        // replicas that lose the master much later than the nodes may only be reconnecting
+        boolean isOneFailure = untilReplicasNoticed.toSeconds() <= ServerStatus.MAX_NET_TIMEOUT_SECONDS;
+        return dead.heldFor(failoverDelay(cluster)) ? hasCrashed || hasStalled : isOneFailure && hasStalled;
+    }
+
+    private static Duration shortestNetTimeout(ClusterView view) {
+        return Duration.ofSeconds(view.results()
+                .filter(each -> each.source() != null)
+                .mapToInt(each -> each.server().netTimeoutSeconds())
+                .min()
+                .orElse(0));
+    }
+
+    private static Duration failoverDelay(RegisteredCluster cluster) {
+        return Duration.ofMillis(cluster.policy().timing().delayMillis());
+    }
+
+    static Duration stallTimeout(RegisteredCluster cluster) {
+        return Duration.ofMillis(cluster.policy().timing().effectiveStallTimeoutMillis());
+    }
+
+    /** The evidence of all nodes about a dead master; otherwise this node's. */
+    List<MasterEvidence> evidence(RegisteredCluster cluster, ClusterView view) {
+        Sample<List<Report>> round = lastRound;
+        MasterEvidence own = ownEvidence();
+        if (round == null
+                || view.get(master).isReachable()
+                || (!cluster.isDemoting() && !context.isFresh(round, ROUND_TTL))) {
+            return List.of(own);
+        }
+        long age = context.moment().since(round.received()).toMillis();
+        List<MasterEvidence> all = round.value().stream()
+                .flatMap(report -> Stream.ofNullable(report.deadMasters().get(alias)))
+                .map(each -> each.olderBy(age))
+                .toList();
+        return all.isEmpty() ? List.of(own) : all;
+    }
+
+    MasterEvidence ownEvidence() {
+        ProbeResult probe = probes.report(alias).get(master);
+        return evidence.asOf(
+                context.moment(),
+                probe == null ? ServerHistory.NEVER : probe.history().sentMillis(),
+                excluded);
+    }
+
+    /**
+     * This node's probes. If it has never seen the master writable, the master's last status comes from its peers: the
+     * Raft log has no server id, and its position can be hours old.
+     */
+    ClusterView view(RegisteredCluster cluster) {
+        ClusterView view = Replicas.view(cluster, probes.report(alias));
+        Sample<List<Report>> round = lastRound;
+        if (round != null && view.get(master).history().aliveMillis() >= ServerHistory.NEVER) {
+            List<ServerHistory> ofPeers = round.value().stream()
+                    .flatMap(report -> Stream.ofNullable(
+                            report.clusters().getOrDefault(alias, Map.of()).get(master)))
+                    .map(ProbeResult::history)
+                    .toList();
+            view = view.map((server, probe) -> server.equals(master)
+                    ? probe.withHistory(probe.history().withLastWritableStatusFrom(ofPeers))
+                    : probe);
+        }
+        return ErrantTransactions.mark(cluster, view);
+    }
+
+    // ---- exclusions
+
+    Set<HostPort> excluded() {
+        Set<HostPort> all = new HashSet<>(excluded);
+        Sample<List<Report>> round = lastRound;
+        if (lastWritable == null && round != null) {
+            // this node has started since the master died
+            round.value().stream()
+                    .flatMap(report -> Stream.ofNullable(report.deadMasters().get(alias)))
+                    .forEach(peer -> all.addAll(peer.excluded()));
+        }
+        return all;
+    }
+
+    void observeForExclusion(
+            RegisteredCluster cluster,
+            HostPort server,
+            ServerStatus status,
+            Function<ClusterView, Candidates> candidates) {
+        if (server.equals(master)) {
+            rememberExcluded(cluster, server, candidates);
+        } else if (!status.isReplicating()) {
+            stopped.add(server);
+            rememberExcluded(cluster, server, candidates);
+        } else if (stopped.remove(server) && !cluster.isDemoting()) {
+            // the operator has started it, perhaps so that it replaces the dead master
+            excluded = excluded.stream().filter(other -> !other.equals(server)).collect(Collectors.toSet());
+        }
+    }
+
+    /**
+     * Call when the master, or a replica with a stopped thread, has just responded. Any other fault of a replica can be
+     * a consequence of the master's death, until the master responds again.
+     */
+    private void rememberExcluded(
+            RegisteredCluster cluster, HostPort server, Function<ClusterView, Candidates> candidates) {
+        ClusterView view = view(cluster);
+        if (!view.get(master).writable() || cluster.isDemoting()) {
+            return;
+        }
+        Set<HostPort> before = excluded;
+        excluded = candidates.apply(view).excluded().stream()
+                .filter(each -> server.equals(master) || each.equals(server) || before.contains(each))
+                .collect(Collectors.toSet());
+    }
+}

@@ -1,0 +1,153 @@
+package io.heliograph.daemon.ha.control;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ActiveCondition;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Forecast;
+import io.heliograph.daemon.ha.model.Forecast.Reaction;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.plan.Holds;
+import io.heliograph.daemon.ha.plan.Request;
+import io.heliograph.daemon.ha.reparent.Assessment;
+import io.heliograph.daemon.ha.reparent.Preflight;
+import io.heliograph.daemon.ha.status.FailoverOffer;
+import io.heliograph.daemon.ha.topology.Durability;
+import io.heliograph.daemon.ha.topology.Prerequisites;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
+import io.heliograph.fsm.DryRun;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
+import io.heliograph.net.HostPort;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/** Tells the operator what a failure or a command would lead to in one cluster. It starts no calls. */
+final class Forecasts {
+
+    private final String alias;
+    private final Context context;
+    private final ClusterController.Probes probes;
+    private final ClusterObserver observer;
+
+    Forecasts(String alias, Context context, ClusterController.Probes probes, ClusterObserver observer) {
+        this.alias = alias;
+        this.context = context;
+        this.probes = probes;
+        this.observer = observer;
+    }
+
+    /** Assesses the cluster now, from this node's probes; empty until every server has been probed. */
+    Optional<Readiness> readiness() {
+        return observer.cluster().flatMap(cluster -> readiness(context.state(), cluster));
+    }
+
+    private Optional<Readiness> readiness(ReplicatedState state, RegisteredCluster cluster) {
+        if (context.hasLostMajority()) {
+            return Optional.of(new Readiness.Blocked(
+                    List.of(new Blocker(Blocker.Kind.NO_QUORUM, "this node reaches no majority of the nodes"))));
+        }
+        return probes.report(alias).keySet().containsAll(cluster.servers())
+                ? Optional.of(
+                        observer.assess(state, cluster, observer.view(cluster)).readiness())
+                : Optional.empty();
+    }
+
+    /**
+     * Decides as if the dry run's command had been applied. The command must not change the master: that would discard
+     * its {@link FailureDetector}.
+     */
+    Optional<Forecast> forecast(DryRun dryRun) {
+        ReplicatedState state = dryRun.after();
+        return observer.clusterIn(state).map(cluster -> {
+            ClusterView view = observer.view(cluster);
+            RegisteredCluster settled =
+                    SemiSyncReplicas.settled(cluster, view, context.now().millis());
+            Readiness readiness = readiness(state, settled).orElse(null);
+            boolean isReachable = view.isReachable(cluster.master().address());
+            List<Blocker> holds = holds(state);
+            Reaction reaction = Reaction.NONE;
+            if (observer.dueFailover(state, cluster, view).isPresent()) {
+                reaction = isReachable && !Durability.mayHaveLostCommits(cluster, view)
+                        ? Reaction.REPROMOTION
+                        : Reaction.FAILOVER;
+            } else if (cluster.policy().isAutomatic() && !isReachable && readiness instanceof Readiness.Ready) {
+                reaction = Reaction.FAILOVER_AFTER_DELAY;
+            } else if (cluster.isDemoting()
+                    && holds.isEmpty()
+                    && !holds(dryRun.before()).isEmpty()) {
+                reaction = Reaction.CONTINUE_FAILOVER;
+            }
+            return new Forecast(dryRun, readiness, reaction, holds);
+        });
+    }
+
+    /** See {@link Forecast#holds}.  */
+    private List<Blocker> holds(ReplicatedState state) {
+        RegisteredCluster cluster =
+                observer.clusterIn(state).filter(RegisteredCluster::isDemoting).orElse(null);
+        if (cluster == null
+                || Objects.requireNonNull(cluster.reparentOrNull()).kind() != Reparent.Kind.AUTOMATIC_FAILOVER) {
+            return List.of();
+        }
+        return Holds.blockersOfReplacingMaster(cluster, context.now().millis());
+    }
+
+    /** See {@link FailoverOffer#withAcceptedCommand}. */
+    Optional<ActiveCondition> withAcceptedCommand(ActiveCondition condition) {
+        return observer.cluster().map(cluster -> new FailoverOffer(cluster, request -> preflight(cluster, request))
+                .withAcceptedCommand(condition));
+    }
+
+    /** The blockers of a request, by this node's probes; empty unless every server has been probed. */
+    private List<Blocker> preflight(RegisteredCluster cluster, Request request) {
+        ClusterView view = observer.view(cluster);
+        Map<HostPort, Outcome<ServerStatus>> outcomes = new LinkedHashMap<>();
+        for (HostPort server : cluster.servers()) {
+            outcomes.put(
+                    server,
+                    view.get(view.secondAddresses().getOrDefault(server, server))
+                            .toOutcome());
+        }
+        HostPort master = cluster.master().address();
+        if (!outcomes.containsKey(master)
+                || outcomes.values().stream().anyMatch(each -> each.state() == Outcome.State.NOT_SENT)) {
+            return List.of();
+        }
+        return new Preflight(
+                        cluster,
+                        request,
+                        outcomes,
+                        statuses -> probes.names(cluster, statuses),
+                        view.get(master),
+                        context.now().millis())
+                .blockers();
+    }
+
+    /** See {@link Prerequisites#conditions}; empty without automatic failover. */
+    List<ActiveCondition> unmetPrerequisites() {
+        return observer.cluster()
+                .filter(cluster -> cluster.policy().isAutomatic())
+                .map(cluster -> new Prerequisites(cluster, Replicas.view(cluster, probes.report(alias))).conditions())
+                .orElse(List.of());
+    }
+
+    /** See {@link Assessment#handicaps}. */
+    List<Blocker> handicaps() {
+        return observer.cluster()
+                .filter(cluster ->
+                        !observer.inspections(cluster).missingPrivileges().isEmpty()
+                                || !observer.inspections(cluster)
+                                        .replicationLoginProblem()
+                                        .isEmpty())
+                .map(cluster -> observer.assess(context.state(), cluster, observer.view(cluster))
+                        .handicaps())
+                .orElse(List.of());
+    }
+}

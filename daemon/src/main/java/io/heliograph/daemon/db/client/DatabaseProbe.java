@@ -85,7 +85,7 @@ public final class DatabaseProbe implements AutoCloseable {
     /** Limits what a hostile server can make this node store. */
     private static final int MAX_REPLICAS = 100;
 
-    private static final int MAX_ALIASES = 50;
+    private static final int MAX_SOURCE_NAMES = 50;
 
     /**
      * Name of the temporary replication channel that tests whether a server can connect to another one. It applies
@@ -128,7 +128,7 @@ public final class DatabaseProbe implements AutoCloseable {
     private final Duration timeout;
     private final EventLoopGroup loop = new NioEventLoopGroup(1, new DefaultThreadFactory("database-probe", true));
     private final NameLookup lookups = new NameLookup(InetAddress::getAllByName);
-    private final NameLookup aliasLookups = new NameLookup(InetAddress::getAllByName);
+    private final NameLookup sourceLookups = new NameLookup(InetAddress::getAllByName);
     private final Map<HostPort, Opened> connections = new ConcurrentHashMap<>();
 
     private final Map<HostPort, Headroom> headrooms = new ConcurrentHashMap<>();
@@ -161,35 +161,35 @@ public final class DatabaseProbe implements AutoCloseable {
      * Resolves the host names that replicas use for one server, one at a time, so that a hostile server delays only its
      * own cluster.
      */
-    private final class Aliases {
-        private record Alias(@Nullable InetAddress address, long nanos) {}
+    private final class SourceNames {
+        private record Resolution(@Nullable InetAddress address, long nanos) {}
 
-        private final Map<String, Alias> known = new LinkedHashMap<>(16, 0.75f, true) {
+        private final Map<String, Resolution> known = new LinkedHashMap<>(16, 0.75f, true) {
             @Override
-            protected boolean removeEldestEntry(Map.Entry<String, Alias> eldest) {
-                return size() > MAX_ALIASES;
+            protected boolean removeEldestEntry(Map.Entry<String, Resolution> eldest) {
+                return size() > MAX_SOURCE_NAMES;
             }
         };
         private boolean isResolving;
 
         synchronized @Nullable InetAddress get(String name) {
-            Alias alias = known.get(name);
-            if (!isResolving && (alias == null || System.nanoTime() - alias.nanos() > ADDRESS_TTL.toNanos())) {
+            Resolution cached = known.get(name);
+            if (!isResolving && (cached == null || System.nanoTime() - cached.nanos() > ADDRESS_TTL.toNanos())) {
                 isResolving = true;
-                aliasLookups.resolve(name, LOOKUP_TIMEOUT).whenComplete((found, failure) -> put(name, found));
+                sourceLookups.resolve(name, LOOKUP_TIMEOUT).whenComplete((found, failure) -> put(name, found));
             }
-            return alias == null ? null : alias.address();
+            return cached == null ? null : cached.address();
         }
 
         private synchronized void put(String name, @Nullable List<InetAddress> found) {
-            Alias last = known.get(name);
+            Resolution last = known.get(name);
             InetAddress address = found != null ? found.get(0) : last == null ? null : last.address();
-            known.put(name, new Alias(address, System.nanoTime()));
+            known.put(name, new Resolution(address, System.nanoTime()));
             isResolving = false;
         }
     }
 
-    private final Map<HostPort, Aliases> aliases = new ConcurrentHashMap<>();
+    private final Map<HostPort, SourceNames> sourceNames = new ConcurrentHashMap<>();
 
     private DatabaseProbe(boolean isMySql, Logins logins, Logins adminLogins, Duration timeout) {
         this.isMySql = isMySql;
@@ -482,7 +482,9 @@ public final class DatabaseProbe implements AutoCloseable {
         InetAddress first = known(server.host());
         InetAddress second = known(name);
         if (first != null && second == null) {
-            second = aliases.computeIfAbsent(server, unused -> new Aliases()).get(name);
+            second = sourceNames
+                    .computeIfAbsent(server, unused -> new SourceNames())
+                    .get(name);
         }
         return first != null && first.equals(second);
     }
@@ -498,7 +500,7 @@ public final class DatabaseProbe implements AutoCloseable {
         idle.remove(server);
         binlogFilters.remove(server);
         tables.remove(server);
-        aliases.remove(server);
+        sourceNames.remove(server);
         Headroom headroom = headrooms.remove(server);
         if (headroom != null) {
             headroom.close();
@@ -569,7 +571,7 @@ public final class DatabaseProbe implements AutoCloseable {
         connections.values().forEach(Opened::close);
         headrooms.values().forEach(Headroom::close);
         lookups.close();
-        aliasLookups.close();
+        sourceLookups.close();
         loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
 }

@@ -19,7 +19,7 @@ import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.daemon.ha.status.Diagnosis;
 import io.heliograph.daemon.ha.topology.ErrantTransactions;
-import io.heliograph.daemon.ha.topology.Membership;
+import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.Witnesses;
 import io.heliograph.fsm.RegisteredCluster;
@@ -160,13 +160,13 @@ final class Monitor {
         private boolean hadQuorum = true;
         /** Whether each server has been probed at least once. */
         private boolean hasProbedAll;
-        /** Whether the Raft log has the members' GTID sets from when the master died. */
+        /** Whether the Raft log has the known servers' GTID sets from when the master died. */
         private boolean isRemembered;
         /** Whether a node sees a fault or an unpublished change, or no majority of the nodes has a login. */
         private boolean isDifferent;
 
-        /** See {@link Membership#hasLeavingMember}. */
-        private boolean hasLeavingMember;
+        /** See {@link KnownServers#hasLeavingServer}. */
+        private boolean hasLeavingServer;
 
         /**
          * Whether the diagnosis may be out of date: a node has seen an unpublished change since, or a round without a
@@ -197,7 +197,7 @@ final class Monitor {
             // a replica can be off for months, but a master can be waiting for the nodes
             boolean isUrgent = hasProposal()
                     || cluster.isDemoting()
-                    || hasLeavingMember
+                    || hasLeavingServer
                     || condition == Condition.NO_MONITORING_QUORUM
                     || condition == Condition.MASTER_IN_MAINTENANCE
                     || condition.severity() == Severity.CRITICAL;
@@ -433,7 +433,7 @@ final class Monitor {
         boolean isMasterDead = false;
         if (cluster.isDemoting()) {
             isMasterDead = view != null
-                    && Membership.isMasterDead(cluster.master().address(), Membership.knownFromLog(cluster), view)
+                    && KnownServers.isMasterDead(cluster.master().address(), KnownServers.knownFromLog(cluster), view)
                     && new Witnesses(cluster, view).confirmDeath();
         } else if (view == null) {
             progress.masterDead.observe(round, false);
@@ -505,10 +505,11 @@ final class Monitor {
     private Detection decide(Progress progress, Sample<ClusterView> round, boolean areProbesLate) {
         RegisteredCluster cluster = progress.cluster;
         ClusterView view = round.value();
-        Map<HostPort, ServerStatus> before = Membership.knownFromLog(cluster);
+        Map<HostPort, ServerStatus> before = KnownServers.knownFromLog(cluster);
         Map<HostPort, ServerStatus> known =
-                Membership.nextKnown(cluster.master().address(), before, view);
-        progress.hasLeavingMember = Membership.hasLeavingMember(cluster.master().address(), known, view);
+                KnownServers.nextKnown(cluster.master().address(), before, view);
+        progress.hasLeavingServer =
+                KnownServers.hasLeavingServer(cluster.master().address(), known, view);
         // until an old master rejoins, another server may get its address
         cluster.roles().all(RoleState.Flag.REPLACED).stream()
                 .filter(server -> before.containsKey(server) && !cluster.roles().has(server, RoleState.Flag.ERRANT))
@@ -528,8 +529,8 @@ final class Monitor {
     }
 
     /**
-     * @param before the members in the Raft log
-     * @param known the members now
+     * @param before the known servers in the Raft log
+     * @param known the known servers now
      * @param areProbesLate see {@link #lacksFreshResults}
      */
     private Detection diagnose(
@@ -608,7 +609,7 @@ final class Monitor {
     /**
      * Whether a master whose keys are blank has returned, and no other server was promoted meanwhile.
      *
-     * @param known the members when the master was lost
+     * @param known the known servers when the master was lost
      */
     private boolean isMasterBack(
             Progress progress, Condition condition, Map<HostPort, ServerStatus> known, ClusterView view) {
@@ -616,7 +617,7 @@ final class Monitor {
         Moment lostAt = progress.lostAt;
         boolean isReplaced = view.servers().keySet().stream()
                 .filter(server -> !server.equals(master) && view.get(server).writable())
-                // a new leader does not know when the master was lost; then each member that has left it counts
+                // a new leader does not know when the master was lost; then each known server that has left it counts
                 .anyMatch(server -> lostAt == null
                         ? known.containsKey(server) && !view.rootOf(server).equals(master)
                         : view.get(server).history().changedMillis()
@@ -629,7 +630,9 @@ final class Monitor {
                 };
     }
 
-    /** Commits at most one change, the first that applies: publish, blank the master's keys, record the members. */
+    /**
+     * Commits at most one change, the first that applies: publish, blank the master's keys, record the known servers.
+     */
     private void act(
             Progress progress,
             Map<HostPort, ServerStatus> before,
@@ -638,7 +641,7 @@ final class Monitor {
         ClusterView view = round.value();
         HostPort master = progress.cluster.master().address();
         boolean isBlank = context.state().isBlank(progress.cluster);
-        boolean isDead = Membership.isMasterDead(master, known, view);
+        boolean isDead = KnownServers.isMasterDead(master, known, view);
         progress.isRemembered &= isDead;
         HostPort proposal = progress.diagnosis.detection().masterOrNull();
         if (proposal != null) {
@@ -654,15 +657,15 @@ final class Monitor {
 
             progress.masterDead.observe(
                     round,
-                    Membership.isMasterDead(master, before, view)
+                    KnownServers.isMasterDead(master, before, view)
                             && new Witnesses(progress.cluster, view).allowBlanking());
             progress.lostAt = !wasDead && progress.masterDead.holds() ? round.received() : progress.lostAt;
         }
         if (!isBlank && progress.masterDead.heldFor(blankAfter) && !context.isHeldByLimit(progress.cluster)) {
             blank(progress);
         } else if (isDead && !progress.isRemembered) {
-            remember(progress, Membership.remembered(known, view), true);
-        } else if (!(isBlank && view.get(master).writable()) && Membership.mustRemember(known, before)) {
+            remember(progress, KnownServers.remembered(known, view), true);
+        } else if (!(isBlank && view.get(master).writable()) && KnownServers.mustRemember(known, before)) {
             remember(progress, known, false);
         }
     }

@@ -17,7 +17,7 @@ import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.topology.ErrantTransactions;
-import io.heliograph.daemon.ha.topology.Membership;
+import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.ServerNames;
 import io.heliograph.fsm.RegisteredCluster;
@@ -279,7 +279,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         cluster.difference = null;
         cluster.histories.retain(monitoring.servers());
         setServers(cluster, monitoring.servers());
-        cluster.known = Membership.knownFromLog(next);
+        cluster.known = KnownServers.knownFromLog(next);
     }
 
     void remove(String alias) {
@@ -809,7 +809,7 @@ final class ProbeScheduler implements ClusterController.Probes {
                                 ErrantTransactions.mark(cluster, view),
                                 context.now().millis())
                         .hasFaults()
-                || Membership.mustRemember(Membership.nextKnown(master, tracked.known, view), tracked.known);
+                || KnownServers.mustRemember(KnownServers.nextKnown(master, tracked.known, view), tracked.known);
         return new Difference(isDifferent, isUrgent, context.moment());
     }
 }

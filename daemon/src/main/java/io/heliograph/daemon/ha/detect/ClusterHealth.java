@@ -7,7 +7,7 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ProbeResult.State;
-import io.heliograph.daemon.ha.topology.Membership;
+import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.net.HostPort;
 import java.util.Comparator;
@@ -24,37 +24,37 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterHealth {
 
-    private final Membership members;
+    private final KnownServers servers;
     private final HostPort published;
     private final ClusterView view;
     private final ProbeResult master;
     private final Function<HostPort, @Nullable Detection> rejection;
 
     /** @param rejection why a server could not be the new master even if a hook reported it; null if it could */
-    public ClusterHealth(Membership members, Function<HostPort, @Nullable Detection> rejection) {
-        this.members = members;
-        this.published = members.published;
-        this.view = members.view;
-        this.master = members.master;
+    public ClusterHealth(KnownServers servers, Function<HostPort, @Nullable Detection> rejection) {
+        this.servers = servers;
+        this.published = servers.published;
+        this.view = servers.view;
+        this.master = servers.master;
         this.rejection = rejection;
     }
 
     /** Returns a detection without a new master. */
     Detection diagnose() {
-        if (!members.isSameServer) {
+        if (!servers.isSameServer) {
             return Detection.keep(
                     master.server().isSameServerAs(master.history().written())
                             ? Condition.MISSING_TRANSACTIONS
                             : Condition.IDENTITY_CHANGED);
         }
-        Set<HostPort> writable = members.others(server -> view.get(server).writable());
+        Set<HostPort> writable = servers.others(server -> view.get(server).writable());
         List<HostPort> rivals = writable.stream()
-                .filter(server -> !members.isBelowMaster(server))
+                .filter(server -> !servers.isBelowMaster(server))
                 // those that have the data first
                 .sorted(Comparator.comparing((HostPort server) -> rejection.apply(server) != null)
                         .thenComparing(HostPort::toString))
                 .toList();
-        return members.isWritable
+        return servers.isWritable
                 ? conditionWithWritableMaster(writable, rivals)
                 : conditionWithoutWritableMaster(rivals);
     }
@@ -77,7 +77,7 @@ public final class ClusterHealth {
         if (!view.hasRunningReplica(published)) {
             return Detection.keep(Condition.NO_REPLICA);
         }
-        boolean hasFailedProbe = members.anyOther(server -> view.get(server).state() == State.FAILED);
+        boolean hasFailedProbe = servers.anyOther(server -> view.get(server).state() == State.FAILED);
         return Detection.keep(hasFailedProbe ? Condition.REPLICA_PROBE_FAILED : Condition.NONE);
     }
 
@@ -104,7 +104,7 @@ public final class ClusterHealth {
         if (!view.servers().containsKey(published) && !view.secondAddresses().containsKey(published)) {
             return about(Condition.MASTER_UNMONITORED, published, ServerClauses.PUBLISHED_BUT_UNMONITORED);
         }
-        if (!members.isDead && !master.isReachable()) {
+        if (!servers.isDead && !master.isReachable()) {
             return new Detection(
                     null,
                     master.isDown() ? Condition.UNREACHABLE_MASTER : Condition.MASTER_PROBE_FAILED,
@@ -121,12 +121,12 @@ public final class ClusterHealth {
         boolean isStandby = source != null && !view.servers().containsKey(source);
         if (source != null
                 && isStandby
-                && members.anyOther(server -> view.get(server).receiving()
+                && servers.anyOther(server -> view.get(server).receiving()
                         && source.equals(view.get(server).source()))) {
             return about(Condition.MASTER_READ_ONLY, source, ServerClauses.UNMONITORED_NEW_MASTER);
         }
         return Detection.keep(
-                members.isDead
+                servers.isDead
                         ? Condition.DEAD_MASTER
                         : isStandby ? Condition.STANDBY_CLUSTER : Condition.MASTER_READ_ONLY);
     }

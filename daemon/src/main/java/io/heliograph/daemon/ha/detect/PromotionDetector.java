@@ -10,7 +10,7 @@ import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.topology.Evidence;
-import io.heliograph.daemon.ha.topology.Membership;
+import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
@@ -26,12 +26,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects a promotion that Heliograph did not perform. <b>The published master stays until the members of its
+ * Detects a promotion that Heliograph did not perform. <b>The published master stays until the known servers of its
  * replication topology show another master, after it was last seen writable.</b> If the evidence is ambiguous, the
  * result is only a {@link Condition}. {@code docs/reference/topology.md} has the decision table.
  *
- * <p>Each member (see {@link Membership}) points to a master: its replication source, or itself once it has been
- * promoted. {@link Evidence} lists what is sufficient. If the master stays, {@link ClusterHealth} gives the condition.
+ * <p>Each known server (see {@link KnownServers}) points to a master: its replication source, or itself once it has
+ * been promoted. {@link Evidence} lists what is sufficient. If the master stays, {@link ClusterHealth} gives the
+ * condition.
  *
  * <p>All times are ages in milliseconds: the smaller of two is the more recent event.
  */
@@ -78,32 +79,32 @@ public final class PromotionDetector {
         OLD_MASTER_REPOINTED,
         /** Replicas were repointed to it: at least one if the old master is dead, otherwise all. */
         REPLICAS_REPOINTED,
-        /** It was promoted after the old master had died, and no member points to another master. */
+        /** It was promoted after the old master had died, and no known server points to another master. */
         PROMOTED_AFTER_DEATH
     }
 
-    private final Membership members;
+    private final KnownServers servers;
     private final HostPort published;
     private final ClusterView view;
     private final ProbeResult master;
     /** Time since the master was last seen writable. */
     private final long lastWritableMillis;
 
-    private PromotionDetector(Membership members) {
-        this.members = members;
-        this.published = members.published;
-        this.view = members.view;
-        this.master = members.master;
-        this.lastWritableMillis = members.lastWritableMillis;
+    private PromotionDetector(KnownServers servers) {
+        this.servers = servers;
+        this.published = servers.published;
+        this.view = servers.view;
+        this.master = servers.master;
+        this.lastWritableMillis = servers.lastWritableMillis;
     }
 
     /**
-     * @param known see {@link Membership#nextKnown}
+     * @param known see {@link KnownServers#nextKnown}
      * @param reported servers that hooks have reported as promoted
      */
     public static Detection decide(
             HostPort published, Map<HostPort, ServerStatus> known, Set<HostPort> reported, ClusterView view) {
-        return new PromotionDetector(new Membership(published, known, view)).decide(reported);
+        return new PromotionDetector(new KnownServers(published, known, view)).decide(reported);
     }
 
     /**
@@ -145,7 +146,7 @@ public final class PromotionDetector {
     }
 
     private Detection decide(Set<HostPort> reported) {
-        Set<HostPort> writable = members.others(server -> view.get(server).writable());
+        Set<HostPort> writable = servers.others(server -> view.get(server).writable());
         for (Evidence evidence : Evidence.values()) {
             List<HostPort> proven = writable.stream()
                     .filter(server -> switch (evidence) {
@@ -154,17 +155,17 @@ public final class PromotionDetector {
                         case REPLICAS_REPOINTED -> view.reachedByMajority().contains(server)
                                 && hasRepointedReplicas(server);
                         case PROMOTED_AFTER_DEATH -> view.reachedByMajority().contains(server)
-                                && members.isDead
+                                && servers.isDead
                                 && wasPromoted(server);
                     })
                     .toList();
             if (proven.size() == 1) {
-                return new Detection(proven.get(0), members.isWritable ? Condition.SPLIT_BRAIN : Condition.NONE);
+                return new Detection(proven.get(0), servers.isWritable ? Condition.SPLIT_BRAIN : Condition.NONE);
             } else if (!proven.isEmpty()) {
                 break;
             }
         }
-        Detection now = new ClusterHealth(members, this::rejection).diagnose();
+        Detection now = new ClusterHealth(servers, this::rejection).diagnose();
         return reported.stream()
                 .filter(server -> !server.equals(published))
                 .flatMap(server -> Stream.ofNullable(rejection(server)))
@@ -184,11 +185,12 @@ public final class PromotionDetector {
     }
 
     /**
-     * The master that a member points to: the root of its sources, or itself if promoted. Null if it gives no evidence.
+     * The master that a known server points to: the root of its sources, or itself if promoted. Null if it gives no
+     * evidence.
      */
     private @Nullable HostPort masterOf(HostPort server) {
         ProbeResult probe = view.get(server);
-        if (!probe.isReachable() || !members.isMember(server)) {
+        if (!probe.isReachable() || !servers.isRecognized(server)) {
             return null;
         }
         if (probe.writable() && !probe.receiving()) {
@@ -200,11 +202,11 @@ public final class PromotionDetector {
     }
 
     /**
-     * Whether no other member points to another master, and no other server has become writable since the master last
-     * was.
+     * Whether no other known server points to another master, and no other server has become writable since the master
+     * last was.
      */
     private boolean isUncontested(HostPort server) {
-        return !members.anyOther(other -> !other.equals(server)
+        return !servers.anyOther(other -> !other.equals(server)
                 && (masterOf(other) == null ? hasBecomeWritable(other) : !server.equals(masterOf(other))));
     }
 
@@ -223,16 +225,16 @@ public final class PromotionDetector {
         // ignore a replica that was repointed long ago, when the server was only an intermediate master
         long changedMillis =
                 Math.min(master.history().changedMillis(), history(server).changedMillis());
-        long since = Math.min(Membership.GRACE_MILLIS, REPLICA_SKEW_MILLIS + changedMillis);
+        long since = Math.min(KnownServers.GRACE_MILLIS, REPLICA_SKEW_MILLIS + changedMillis);
         // beside a writable master, a server that was detached long before it got a replica is a copy
-        long notAfter = members.isWritable ? promotedMillis(server) - REPLICA_SKEW_MILLIS : 0;
-        boolean isRepointed = members.anyOther(replica -> !replica.equals(server)
+        long notAfter = servers.isWritable ? promotedMillis(server) - REPLICA_SKEW_MILLIS : 0;
+        boolean isRepointed = servers.anyOther(replica -> !replica.equals(server)
                 && server.equals(masterOf(replica))
                 && history(replica).repointedMillis() >= notAfter
-                && history(replica).repointedMillis() < (members.isDead ? lastWritableMillis : since));
+                && history(replica).repointedMillis() < (servers.isDead ? lastWritableMillis : since));
         return isRepointed
-                && (members.isWritable ? server.equals(masterOf(server)) : hasData(server))
-                && (members.isDead || (isAbandonedFor(server) && isUncontested(server)));
+                && (servers.isWritable ? server.equals(masterOf(server)) : hasData(server))
+                && (servers.isDead || (isAbandonedFor(server) && isUncontested(server)));
     }
 
     /**
@@ -246,20 +248,20 @@ public final class PromotionDetector {
             return true;
         }
         if (master.server().replicas() < 0) {
-            return master.isReachable() && !members.isWritable && lastWritableMillis >= REPLICA_SKEW_MILLIS;
+            return master.isReachable() && !servers.isWritable && lastWritableMillis >= REPLICA_SKEW_MILLIS;
         }
-        Predicate<HostPort> isAccountedFor = member -> view.get(member).isReachable()
+        Predicate<HostPort> isAccountedFor = other -> view.get(other).isReachable()
                 // it was already down before the promotion
-                || history(member).receivedMillis() > promotedMillis(server) + REPLICA_SKEW_MILLIS;
+                || history(other).receivedMillis() > promotedMillis(server) + REPLICA_SKEW_MILLIS;
         return master.server().replicas() == 0
-                && (!members.isWritable || members.known.keySet().stream().allMatch(isAccountedFor));
+                && (!servers.isWritable || servers.known.keySet().stream().allMatch(isAccountedFor));
     }
 
-    /** Whether a replica was promoted after the master had died, and no member points to another master. */
+    /** Whether a replica was promoted after the master had died, and no known server points to another master. */
     private boolean wasPromoted(HostPort server) {
-        return members.isMember(server)
+        return servers.isRecognized(server)
                 && promotedMillis(server) < lastWritableMillis
-                && history(server).receivedMillis() <= lastWritableMillis + Membership.GRACE_MILLIS
+                && history(server).receivedMillis() <= lastWritableMillis + KnownServers.GRACE_MILLIS
                 && isUncontested(server);
     }
 
@@ -267,7 +269,7 @@ public final class PromotionDetector {
     private long promotedMillis(HostPort server) {
         ServerHistory history = history(server);
         boolean wasDetached =
-                published.equals(history.previousSource()) || members.known.containsKey(history.previousSource());
+                published.equals(history.previousSource()) || servers.known.containsKey(history.previousSource());
         return view.get(server).source() == null && wasDetached
                 ? Math.min(history.changedMillis(), history.repointedMillis())
                 : history.changedMillis();
@@ -275,32 +277,32 @@ public final class PromotionDetector {
 
     /** Whether the old master was repointed to this server, or already replicated from it when it was promoted. */
     private boolean isSourceOfOldMaster(HostPort server) {
-        if (!members.isSameServer
-                || members.isVirtual
+        if (!servers.isSameServer
+                || servers.isVirtual
                 || master.writable()
                 || master.source() == null
-                || (history(server).isReplaced() && !members.isMember(server))
+                || (history(server).isReplaced() && !servers.isRecognized(server))
                 || !view.rootOf(master.source()).equals(server)
-                || !(members.isMember(published) || hasData(server))) {
+                || !(servers.isRecognized(published) || hasData(server))) {
             return false;
         }
-        boolean isPromoted = members.isMember(server) && history(server).changedMillis() <= lastWritableMillis;
+        boolean isPromoted = servers.isRecognized(server) && history(server).changedMillis() <= lastWritableMillis;
         String idAsMaster = master.history().written().id();
         boolean hasNewId =
                 !idAsMaster.isEmpty() && !idAsMaster.equals(master.server().id());
         // the time of the repointing is unknown after a restart of all nodes, or a rebuild that changed the master's id
-        boolean isTimeUnknown = lastWritableMillis >= ServerHistory.NEVER || (hasNewId && members.isMember(server));
+        boolean isTimeUnknown = lastWritableMillis >= ServerHistory.NEVER || (hasNewId && servers.isRecognized(server));
         boolean isOnlyWritable =
-                members.others(other -> view.get(other).writable()).size() == 1;
+                servers.others(other -> view.get(other).writable()).size() == 1;
         return (lastWritableMillis < ServerHistory.NEVER
                         && (master.history().repointedMillis() < lastWritableMillis
                                 || (master.receiving() && isPromoted)))
                 || (isTimeUnknown && master.receiving() && isOnlyWritable);
     }
 
-    /** Whether a server has the published master's data, as shown by its membership or its GTID set. */
+    /** Whether a server has the published master's data, as shown by the Raft log or its GTID set. */
     private boolean hasData(HostPort server) {
-        return members.isMember(server)
+        return servers.isRecognized(server)
                 || required(server).stream().anyMatch(each -> hasReplicated(view.get(server), each));
     }
 
@@ -309,7 +311,7 @@ public final class PromotionDetector {
      * one of them.
      */
     private List<GtidSet> required(HostPort server) {
-        Set<HostPort> replicas = members.others(each -> !each.equals(server) && members.known.containsKey(each));
+        Set<HostPort> replicas = servers.others(each -> !each.equals(server) && servers.known.containsKey(each));
         long healthy = replicas.stream()
                 .mapToLong(each -> history(each).receivedMillis())
                 .min()
@@ -347,7 +349,7 @@ public final class PromotionDetector {
 
     /** The more recent of a server's remembered status and its status in the Raft log. */
     private ServerStatus last(HostPort server, ServerStatus remembered) {
-        ServerStatus before = members.known.getOrDefault(server, ServerStatus.UNKNOWN);
+        ServerStatus before = servers.known.getOrDefault(server, ServerStatus.UNKNOWN);
         return remembered.continues(before) ? remembered : before;
     }
 
@@ -375,7 +377,7 @@ public final class PromotionDetector {
             return reject(server, Condition.NONE, reason);
         }
         // a replica that has only lost its connection to a working master has not been promoted
-        boolean mayBeWorking = members.isWritable || (!members.isDead && !master.isReachable());
+        boolean mayBeWorking = servers.isWritable || (!servers.isDead && !master.isReachable());
         boolean isReconnecting = mayBeWorking
                 && published.equals(probe.source())
                 && probe.server().isReplicating();
@@ -392,21 +394,21 @@ public final class PromotionDetector {
         boolean isRecent = lastWritableMillis < ServerHistory.NEVER
                 && probe.history().receivedMillis()
                         <= lastWritableMillis
-                                + (isLater && !members.isDead ? Membership.GRACE_MILLIS : REPLICA_SKEW_MILLIS);
+                                + (isLater && !servers.isDead ? KnownServers.GRACE_MILLIS : REPLICA_SKEW_MILLIS);
         boolean isOutdated = !isLater
-                && members.anyOther(other -> view.get(other).writable()
-                        && members.isMember(other)
+                && servers.anyOther(other -> view.get(other).writable()
+                        && servers.isRecognized(other)
                         && promotedMillis(other) <= lastWritableMillis);
         if (isOutdated) {
             return reject(server, Condition.NONE, ServerClauses.SUPERSEDED);
         }
-        boolean hasRival = members.isWritable
-                || members.anyOther(
-                        other -> !other.equals(server) && view.get(other).writable() && members.isMember(other));
+        boolean hasRival = servers.isWritable
+                || servers.anyOther(
+                        other -> !other.equals(server) && view.get(other).writable() && servers.isRecognized(other));
         // a restart alone can make a replica writable, so a report does not prefer it to a rival
-        boolean isTrusted = members.isMember(server) || (!hasRival && members.known.containsKey(server));
+        boolean isTrusted = servers.isRecognized(server) || (!hasRival && servers.known.containsKey(server));
         // a server that was restored from a backup would still have the old timeline
-        if (isRecent && isPromoted == isPostgres && isTrusted && members.hasKeptTransactions(server)) {
+        if (isRecent && isPromoted == isPostgres && isTrusted && servers.hasKeptTransactions(server)) {
             return null;
         }
         List<GtidSet> required = required(server);

@@ -126,7 +126,7 @@ public record ClusterView(
         return Optional.of(view);
     }
 
-    /** The server of which a majority sees this address as an alias; null for none. */
+    /** The server of which a majority sees this address as a second address; null for none. */
     private static @Nullable HostPort canonicalAddress(List<ProbeResult> probes, int voters) {
         List<HostPort> votes = probes.stream()
                 .filter(ProbeResult::isSecondAddress)
@@ -183,7 +183,7 @@ public record ClusterView(
         return view;
     }
 
-    /** {@link ProbeResult#NOT_PROBED} for null, an alias, and a server outside the cluster. */
+    /** {@link ProbeResult#NOT_PROBED} for null, a second address, and a server outside the cluster. */
     public ProbeResult get(@Nullable HostPort server) {
         return server == null ? ProbeResult.NOT_PROBED : servers.getOrDefault(server, ProbeResult.NOT_PROBED);
     }
@@ -214,7 +214,7 @@ public record ClusterView(
     }
 
     /**
-     * The top of the running replication chain above a server; in circular replication, the writable member of the
+     * The top of the running replication chain above a server; in circular replication, the writable server of the
      * ring.
      */
     public HostPort rootOf(HostPort server) {

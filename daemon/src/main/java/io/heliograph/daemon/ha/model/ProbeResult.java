@@ -113,7 +113,7 @@ public record ProbeResult(
         return of(State.NOT_PROBED, writable, same, false, "is the same server as " + same);
     }
 
-    /** Whether this is a result of {@link #alias}. */
+    /** Whether this is a result of {@link #secondAddress}. */
     public boolean isSecondAddress() {
         return state == State.NOT_PROBED && source != null;
     }

@@ -220,14 +220,14 @@ public record ServerHistory(
         /**
          * Records a probe.
          *
-         * @param known the members of the cluster, as recorded in the Raft log
+         * @param known the known servers of the cluster, as recorded in the Raft log
          * @param at the start of a successful probe, or the end of a failed one
          * @param end when its result arrived
          */
         public void add(HostPort address, ProbeResult probe, Map<HostPort, ServerStatus> known, Moment at, Moment end) {
             Entry entry = servers.computeIfAbsent(address, unused -> new Entry());
             if (probe.isSecondAddress() && probe.writable()) {
-                // a probe through an alias shows that the server is alive
+                // a probe through a second address shows that the server is alive
                 Entry same = servers.computeIfAbsent(probe.source(), unused -> new Entry());
                 same.aliveAt = at;
                 same.unreachableSince = null;

@@ -23,7 +23,7 @@ import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.roles.RejoinCheck;
 import io.heliograph.daemon.ha.topology.Durability;
 import io.heliograph.daemon.ha.topology.ErrantTransactions;
-import io.heliograph.daemon.ha.topology.Membership;
+import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.daemon.ha.topology.Prerequisites;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.RegisteredCluster;
@@ -261,7 +261,7 @@ public record Diagnosis(
                     detection, Advice.startAfterRestart(skipsStart), canRejoin ? Commands.rejoin(alias, server) : "");
         }
         if (condition == Condition.UNREACHABLE_MASTER
-                && Membership.isMasterDead(server, Membership.knownFromLog(cluster), view)) {
+                && KnownServers.isMasterDead(server, KnownServers.knownFromLog(cluster), view)) {
             return shown(
                     detection,
                     ConditionText.DEATH_UNCONFIRMED,

@@ -169,7 +169,7 @@ public final class ServerNames {
     private boolean isOfTimeline(HostPort primary, ServerStatus standby, Source source) {
         ServerStatus server = last.apply(primary);
         HostPort master = cluster.master().address();
-        ServerStatus before = Membership.knownFromLog(cluster).getOrDefault(master, ServerStatus.UNKNOWN);
+        ServerStatus before = KnownServers.knownFromLog(cluster).getOrDefault(master, ServerStatus.UNKNOWN);
         return source.isReceiving()
                 && server.isWritable()
                 && server.replicas() > 0

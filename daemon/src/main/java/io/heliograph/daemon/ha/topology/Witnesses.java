@@ -21,7 +21,7 @@ public final class Witnesses {
     private final HostPort published;
     private final ProbeResult master;
 
-    /** @param view the majority's, for which {@link Membership#isMasterDead} holds */
+    /** @param view the majority's, for which {@link KnownServers#isMasterDead} holds */
     public Witnesses(RegisteredCluster cluster, ClusterView view) {
         this.cluster = cluster;
         this.view = view;

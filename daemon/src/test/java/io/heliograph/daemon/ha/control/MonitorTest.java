@@ -20,7 +20,7 @@ import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.model.TestServers;
-import io.heliograph.daemon.ha.topology.Membership;
+import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
@@ -80,7 +80,7 @@ class MonitorTest {
             observed.forEach((server, each) -> memory.add(
                     server,
                     each,
-                    Membership.knownFromLog(cluster()),
+                    KnownServers.knownFromLog(cluster()),
                     new Moment(nanos - Duration.ofMillis(each.ageMillis()).toNanos()),
                     new Moment(nanos)));
             roundAfter(500);
@@ -679,7 +679,7 @@ class MonitorTest {
         killMaster();
         rounds(10);
         changed = Set.of();
-        rounds(74); // the keys are blanked, and the members recorded, after eleven seconds
+        rounds(74); // the keys are blanked, and the known servers recorded, after eleven seconds
         requests = 0;
         rounds(40);
         assertThat(requests).isEqualTo(10);

@@ -12,7 +12,7 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ProbeResult.State;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.model.TestServers;
-import io.heliograph.daemon.ha.topology.Membership;
+import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -205,13 +205,13 @@ class DecisionTableTest {
     @Test
     void when_replicas_receive_and_cannot_apply_then_the_master_is_not_dead() {
         ClusterView view = view("1x 2r<1 3r<1");
-        assertThat(Membership.isMasterDead(MASTER, Map.of(), view)).isTrue();
+        assertThat(KnownServers.isMasterDead(MASTER, Map.of(), view)).isTrue();
         Source broken = new Source("id", "db1", 3306, false, true, false, -1, GtidSet.NONE, "an error");
         ServerStatus replica = TestServers.server("id", "run 2", 0, 0, GtidSet.NONE, GtidSet.NONE, "log 7", 0)
                 .with(false, List.of(broken));
         view.servers()
                 .put(server('2'), ProbeResult.reachable(false, MASTER, false).withStatus(replica));
-        assertThat(Membership.isMasterDead(MASTER, Map.of(), view)).isFalse();
+        assertThat(KnownServers.isMasterDead(MASTER, Map.of(), view)).isFalse();
     }
 
     @Test

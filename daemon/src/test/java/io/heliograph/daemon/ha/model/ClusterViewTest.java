@@ -41,7 +41,7 @@ class ClusterViewTest {
     }
 
     @Test
-    void when_a_node_has_no_result_or_an_alias_then_its_view_says_which() {
+    void when_a_node_has_no_result_or_a_second_address_then_its_view_says_which() {
         HostPort unprobed = HostPort.parse("db2:3306");
         HostPort virtual = HostPort.parse("vip:3306");
 

@@ -503,7 +503,9 @@ class DetectionScenarioTest extends OtherToolsScenario {
         }
     }
 
-    /** The server's own address has become an alias of the virtual one, and so has no state of its own. */
+    /**
+     * The server's own address has become its second address, after the virtual one, and so has no state of its own.
+     */
     @Tag("quick")
     @Test
     void when_the_master_behind_a_virtual_address_returns_then_its_own_address_is_no_dead_replica() {

@@ -20,7 +20,7 @@ abstract class OtherToolsScenario {
         return Setup.asynchronous(version, servers).manual();
     }
 
-    /** Returns when the log has recorded the members. */
+    /** Returns when the log has recorded the known servers. */
     void start(Setup setup) {
         create(setup);
         await(10);

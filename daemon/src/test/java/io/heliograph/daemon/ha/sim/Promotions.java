@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *       master for one probe interval and {@link #DECISION_MILLIS}. {@link Accidents} make no such replica while the
  *       master is down or read-only.
  *   <li>A hook is trusted if the server that it reports lacks only the master's last transactions
- *       ({@link #RECENT_MILLIS}, {@link #MEMBER_MILLIS}); or, unless the master is healthy, only so many of those that
+ *       ({@link #RECENT_MILLIS}, {@link #KNOWN_MILLIS}); or, unless the master is healthy, only so many of those that
  *       another replica has.
  *   <li>A point-in-time recovery of PostgreSQL begins a timeline, as a promotion does. It counts as a writable replica
  *       in both cases.
@@ -53,10 +53,10 @@ final class Promotions {
     private static final long RECENT_MILLIS = 20_000;
 
     /**
-     * The same if the master was demoted, or the server has a new timeline: a detached replica stays a member for a
+     * The same if the master was demoted, or the server has a new timeline: a detached replica stays known for a
      * minute.
      */
-    private static final long MEMBER_MILLIS = 70_000;
+    private static final long KNOWN_MILLIS = 70_000;
 
     private static final long RETURN_MILLIS = 30_000;
 
@@ -183,7 +183,7 @@ final class Promotions {
         List<SimServer> replicas = sim.servers.all().stream()
                 .filter(each -> each != old && each != server && each != old.source())
                 .toList();
-        return span(lacking, each -> true) <= (mayBeOlder ? MEMBER_MILLIS : RECENT_MILLIS)
+        return span(lacking, each -> true) <= (mayBeOlder ? KNOWN_MILLIS : RECENT_MILLIS)
                 || (!replicas.isEmpty()
                         && !(old.isWritable() && !hasLostData(old) && isSeenByAll(old))
                         && replicas.stream().allMatch(replica -> span(lacking, replica::has) <= RECENT_MILLIS));

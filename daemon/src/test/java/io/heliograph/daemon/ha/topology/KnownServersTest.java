@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class MembershipTest {
+class KnownServersTest {
 
     private static final HostPort MASTER = HostPort.parse("db2:3306");
     private static final HostPort FORMER = HostPort.parse("db1:3306");
@@ -25,12 +25,12 @@ class MembershipTest {
         ServerStatus master = ServerStatus.of(MASTER_ID, "run", GtidSet.parse(position));
         ServerStatus former = ServerStatus.of(FORMER_ID, "run", GtidSet.parse(position));
         ServerStatus before = ServerStatus.of("", "run", GtidSet.parse(logged));
-        return Membership.mustRemember(
+        return KnownServers.mustRemember(
                 Map.of(MASTER, master.with(true, List.of()), FORMER, former), Map.of(MASTER, before, FORMER, before));
     }
 
     @Test
-    void when_the_log_lacks_gtids_of_a_former_master_then_the_members_are_recorded() {
+    void when_the_log_lacks_gtids_of_a_former_master_then_the_known_servers_are_recorded() {
         assertThat(mustRemember(FORMER_ID + ":1-7", FORMER_ID + ":1-42")).isTrue();
     }
 
@@ -50,9 +50,9 @@ class MembershipTest {
         ServerStatus withoutHistory = ServerStatus.of("", "run", position);
         ServerStatus withHistory = ServerStatus.of("", "run", 0, 0, position, history);
 
-        assertThat(Membership.mustRemember(now, Map.of(MASTER, withoutHistory, FORMER, former)))
+        assertThat(KnownServers.mustRemember(now, Map.of(MASTER, withoutHistory, FORMER, former)))
                 .isTrue();
-        assertThat(Membership.mustRemember(now, Map.of(MASTER, withHistory, FORMER, former)))
+        assertThat(KnownServers.mustRemember(now, Map.of(MASTER, withHistory, FORMER, former)))
                 .isFalse();
     }
 
@@ -71,7 +71,7 @@ class MembershipTest {
         ServerHistory history = new ServerHistory(seen, seen, 0, 0, 0, 0, null, 0, false, null, false, false, 0);
         ClusterView view = ClusterView.of(ClusterView.Basis.MAJORITY, List.of(MASTER), Map.of())
                 .map((server, probe) -> probe.withHistory(history));
-        return Membership.remembered(Map.of(MASTER, logged), view).get(MASTER);
+        return KnownServers.remembered(Map.of(MASTER, logged), view).get(MASTER);
     }
 
     @Test

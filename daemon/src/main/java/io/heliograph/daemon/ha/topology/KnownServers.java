@@ -19,16 +19,16 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The members of a cluster's replication topology, and the state of its published master. The members are the master,
+ * The known servers of a cluster, and the state of its published master. The known servers are the master,
  * and the servers that replicated from it while it was healthy and still have that data. The Raft log records each of
  * them with its process and its GTID set, so that a new leader can tell a promoted replica from a server that was
  * restarted, restored or replaced.
  *
  * <p>All times are ages in milliseconds: the smaller of two is the more recent event.
  */
-public final class Membership {
+public final class KnownServers {
 
-    /** How long a server remains a member after it was detached from the master. */
+    /** How long a server remains known after it was detached from the master. */
     public static final long GRACE_MILLIS = 60_000;
     /**
      * A master whose replicas still receive new events this long after it became unreachable is partitioned from the
@@ -37,7 +37,7 @@ public final class Membership {
     private static final long PARTITION_THRESHOLD_MILLIS = 5_000;
 
     public final HostPort published;
-    /** The members, each with its recorded status. */
+    /** The known servers, each with its recorded status. */
     public final Map<HostPort, ServerStatus> known;
 
     public final ClusterView view;
@@ -54,7 +54,7 @@ public final class Membership {
     /** Time since the master was last seen writable. */
     public final long lastWritableMillis;
 
-    public Membership(HostPort published, Map<HostPort, ServerStatus> known, ClusterView view) {
+    public KnownServers(HostPort published, Map<HostPort, ServerStatus> known, ClusterView view) {
         this.published = published;
         this.known = known;
         this.view = view;
@@ -71,8 +71,9 @@ public final class Membership {
     }
 
     /**
-     * Whether the published address is an alias of this server. The Raft log identifies a server by its start time,
-     * which MySQL and MariaDB give only to the second, so for them the server IDs at both addresses must match too.
+     * Whether the published address is a second address of this server. The Raft log identifies a server by its start
+     * time, which MySQL and MariaDB give only to the second, so for them the server IDs at both addresses must match
+     * too.
      */
     private boolean leadsTo(HostPort server) {
         ServerStatus before = known.getOrDefault(server, ServerStatus.UNKNOWN);
@@ -90,7 +91,8 @@ public final class Membership {
     }
 
     /**
-     * The members, as the Raft log has recorded them. Their statuses are unknown after the list of servers has changed.
+     * The known servers, as the Raft log has recorded them. Their statuses are unknown after the list of servers has
+     * changed.
      */
     public static Map<HostPort, ServerStatus> knownFromLog(RegisteredCluster cluster) {
         Monitoring monitoring = cluster.monitoring().orElseThrow();
@@ -108,8 +110,8 @@ public final class Membership {
     }
 
     /**
-     * Whether the members in the Raft log are out of date: one has joined, left, restarted or lost transactions, or a
-     * former master's GTIDs are missing.
+     * Whether the known servers in the Raft log are out of date: one has joined, left, restarted or lost transactions,
+     * or a former master's GTIDs are missing.
      */
     public static boolean mustRemember(Map<HostPort, ServerStatus> known, Map<HostPort, ServerStatus> before) {
         return !known.keySet().equals(before.keySet())
@@ -124,15 +126,15 @@ public final class Membership {
     }
 
     /**
-     * Whether the log lacks GTIDs that a master has from other members. Unless the log has them, a node that starts
-     * after the master's death reports them as errant. False for GTID sets that are too long for the log, because no
-     * commit would help.
+     * Whether the log lacks GTIDs that a master has from other known servers. Unless the log has them, a node that
+     * starts after the master's death reports them as errant. False for GTID sets that are too long for the log,
+     * because no commit would help.
      */
     private static boolean lacksGtidsOfFormerMasters(
-            GtidSet logged, ServerStatus server, Collection<ServerStatus> members) {
+            GtidSet logged, ServerStatus server, Collection<ServerStatus> known) {
         return server.isWritable()
                 && server.sources().isEmpty()
-                && members.stream()
+                && known.stream()
                         .filter(other -> !other.id().equals(server.id()))
                         .anyMatch(other ->
                                 !logged.contains(server.allTransactions().of(other.id())))
@@ -142,14 +144,14 @@ public final class Membership {
 
     /** Whether neither the nodes nor replicas reach the published master, or another server has its address. */
     public static boolean isMasterDead(HostPort published, Map<HostPort, ServerStatus> known, ClusterView view) {
-        return new Membership(published, known, view).isDead;
+        return new KnownServers(published, known, view).isDead;
     }
 
     /**
-     * Whether a detached replica is still a member, and will cease to be one within a minute even if no server changes.
+     * Whether a detached replica is still known, and will be forgotten within a minute even if no server changes.
      */
-    public static boolean hasLeavingMember(HostPort published, Map<HostPort, ServerStatus> known, ClusterView view) {
-        Membership now = new Membership(published, known, view);
+    public static boolean hasLeavingServer(HostPort published, Map<HostPort, ServerStatus> known, ClusterView view) {
+        KnownServers now = new KnownServers(published, known, view);
         return now.isWritable
                 && now.anyOther(server ->
                         known.containsKey(server) && !now.isBelowMaster(server) && now.detachedMillis(server) > 0);
@@ -167,10 +169,10 @@ public final class Membership {
     }
 
     /**
-     * Whether a server is a member that has not restarted since it was recorded, or whose new PostgreSQL timeline
-     * proves a promotion.
+     * Whether a server is known, and either has not restarted since it was recorded, or has a new PostgreSQL timeline
+     * that proves a promotion.
      */
-    public boolean isMember(HostPort server) {
+    public boolean isRecognized(HostPort server) {
         ServerStatus before = known.get(server);
         ServerStatus now = view.get(server).server();
         return before != null
@@ -199,13 +201,13 @@ public final class Membership {
     }
 
     /**
-     * Computes the members: the master and its direct or indirect replicas. Membership changes only while the master is
-     * healthy. A detached replica remains a member for another minute, because a failover tool may have promoted it; a
-     * replica that is down or stopped remains one indefinitely.
+     * Computes the known servers: the master and its direct or indirect replicas. The set changes only while the master
+     * is healthy. A detached replica remains known for another minute, because a failover tool may have promoted it; a
+     * replica that is down or stopped remains known indefinitely.
      */
     public static Map<HostPort, ServerStatus> nextKnown(
             HostPort published, Map<HostPort, ServerStatus> before, ClusterView view) {
-        Membership now = new Membership(published, before, view);
+        KnownServers now = new KnownServers(published, before, view);
         Map<HostPort, ServerStatus> next = new HashMap<>();
         if (!now.isWritable && !now.isRepaired()) {
             before.forEach((server, old) -> next.put(
@@ -253,12 +255,12 @@ public final class Membership {
         return !server.equals(published)
                 && probe.isReachable()
                 && !probe.writable()
-                && !isMember(server)
+                && !isRecognized(server)
                 && hasKeptTransactions(server)
                 && !probe.server().executed().isEmpty();
     }
 
-    /** The same members, each with its status from when the master was last healthy. */
+    /** The same servers, each with its status from when the master was last healthy. */
     public static Map<HostPort, ServerStatus> remembered(Map<HostPort, ServerStatus> known, ClusterView view) {
         Map<HostPort, ServerStatus> next = new HashMap<>(known);
         next.replaceAll((server, before) -> {

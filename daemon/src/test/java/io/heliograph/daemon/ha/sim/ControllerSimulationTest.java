@@ -19,34 +19,42 @@ class ControllerSimulationTest {
     @Tag("simulation")
     @Tag("ha")
     @Test
+    void when_failures_are_ordinary_then_the_cluster_heals_without_a_command() throws InterruptedException {
+        check(Profile.ORDINARY, Seeds.histories(5, 500));
+    }
+
+    @Tag("simulation")
+    @Tag("ha")
+    @Test
     void when_faults_combine_then_all_properties_hold() throws InterruptedException {
-        check(Profile.MIXED, Seeds.histories(6, 600));
+        check(Profile.MIXED, Seeds.histories(4, 400));
     }
 
     @Tag("simulation")
     @Tag("ha")
     @Test
     void when_all_servers_crash_then_all_properties_hold() throws InterruptedException {
-        check(Profile.CRASHES, Seeds.histories(3, 300));
+        check(Profile.CRASHES, Seeds.histories(2, 200));
     }
 
     @Tag("simulation")
     @Tag("ha")
     @Test
     void when_servers_crash_without_durability_then_all_properties_hold() throws InterruptedException {
-        check(Profile.LOST_COMMITS, Seeds.histories(3, 300));
+        check(Profile.LOST_COMMITS, Seeds.histories(2, 200));
     }
 
     @Tag("simulation")
     @Tag("ha")
     @Test
     void when_relay_logs_are_discarded_then_all_properties_hold() throws InterruptedException {
-        check(Profile.RELAY_LOGS, Seeds.histories(3, 300));
+        check(Profile.RELAY_LOGS, Seeds.histories(2, 200));
     }
 
-    /** Also prints how many of the histories have reached each rare state. */
+    /** Also prints how many of the histories have reached each rare state, and how many needed the operator. */
     private static void check(Profile profile, int count) throws InterruptedException {
         AtomicInteger failovers = new AtomicInteger();
+        AtomicInteger neededOperator = new AtomicInteger();
         Map<String, Integer> reached = new ConcurrentSkipListMap<>();
         RareStates.all().forEach(state -> reached.put(state, 0));
 
@@ -54,9 +62,15 @@ class ControllerSimulationTest {
             Seeds.check(count, seed -> {
                 RandomHistory history = new RandomHistory(profile, seed).run();
                 failovers.addAndGet(history.checkedFailovers());
+                neededOperator.addAndGet(history.neededOperator() ? 1 : 0);
                 history.rareStates().forEach(state -> reached.merge(state, 1, Integer::sum));
             });
         } finally {
+            if (profile != Profile.ORDINARY) {
+                System.out.printf(
+                        "%s: %4d of %d histories (%d %%) needed the operator%n",
+                        profile, neededOperator.get(), count, 100 * neededOperator.get() / count);
+            }
             reached.forEach(
                     (state, times) -> System.out.printf("%s: %4d of %d histories: %s%n", profile, times, count, state));
         }

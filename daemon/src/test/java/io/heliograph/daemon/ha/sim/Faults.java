@@ -119,7 +119,7 @@ final class Faults {
         }
     }
 
-    private <T> T any(List<T> all) {
+    <T> T any(List<T> all) {
         return all.get(random.nextInt(all.size()));
     }
 
@@ -216,8 +216,8 @@ final class Faults {
         lasting.add(inject(kind, sim.master(), sim.leader(), 0));
     }
 
-    /** Returns the action that ends the fault. */
-    private Runnable inject(Kind kind, SimServer server, SimNode node, long millis) {
+    /** Returns the action that ends the fault. Only the caller runs it. */
+    Runnable inject(Kind kind, SimServer server, SimNode node, long millis) {
         int host = Network.host(server);
         List<Integer> nodes = sim.nodes.stream().map(Network::host).toList();
         return switch (kind) {
@@ -306,7 +306,7 @@ final class Faults {
     }
 
     /** The servers crash at the same moment. They return in any order, within three seconds of each other. */
-    private Runnable crash(List<SimServer> victims) {
+    Runnable crash(List<SimServer> victims) {
         victims.forEach(random.nextBoolean() ? SimServer::kill : SimServer::powerOff);
         return () -> victims.forEach(each -> sim.after(random.nextLong(3_000), () -> start(each)));
     }

@@ -5,6 +5,7 @@ import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
@@ -14,21 +15,26 @@ import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.fsm.RegisteredCluster;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Checks the liveness properties. Each check advances the simulation.
+ * Checks the liveness properties. Each check advances the simulation. A failure is <i>ordinary</i> if
+ * {@link OrdinaryFailures} has generated it, and <i>compound</i> otherwise.
  *
  * <dl>
  *   <dt>L1<dd>If readiness says <i>ready</i> and only the master fails, a candidate that it has listed accepts writes
- *       within the documented time, under any leader, unless a hook vetoes. If it says <i>blocked</i>, and only the
- *       master fails, no automatic failover starts.
- *   <dt>L2<dd>A cluster that has no writable master, or is not protected, shows the cause. An operator who runs its
- *       command, or repairs the server that it names, ends that state.
- *   <dt>L3<dd>When faults, pauses and maintenance have ended, the cluster becomes protected again without any command,
- *       and every server has the settings of its role.
+ *       within the documented time, under any leader, unless a hook vetoes or the group's limit holds it. If it says
+ *       <i>blocked</i>, and only the master fails, no automatic failover starts.
+ *   <dt>L2<dd>After any failure, a cluster that has no writable master, or is not protected, shows the cause. An
+ *       operator who runs its command, or repairs the server that it names, gets the cluster protected.
+ *   <dt>L3<dd>After ordinary failures, the cluster becomes protected again without any command or repair, and each
+ *       running server has the settings of its role. An asynchronous cluster becomes ready. There are three exceptions,
+ *       which the status must show: a cooldown, the group's limit, and a server that waits for a manual rebuild.
  * </dl>
  *
  * <h2>Exemptions, each only while the product shows its warning</h2>
@@ -41,10 +47,8 @@ import java.util.stream.Stream;
  *       other: readiness does not know that, and the status must say {@code writes-blocked} afterwards.
  *   <li>A failover may start despite <i>blocked</i> if the blocker says that a candidate can catch up from its
  *       intermediate master.
- *   <li>L3 accepts the condition {@code acks-at-startup}, and a readiness that is blocked by the cluster's own
+ *   <li>L2 accepts the condition {@code acks-at-startup}, and a readiness that is blocked by the cluster's own
  *       settings.
- *   <li>Before L3, the operator runs the commands that the status prints, such as the one that ends a cooldown. See
- *       {@link SimOperator#repairServers} for the servers that the operator repairs; each must have a condition.
  * </ol>
  *
  * <h2>Times that the documentation names</h2>
@@ -83,8 +87,15 @@ final class Liveness {
 
     private final Simulation sim;
 
+    private int checkedFailovers;
+
     Liveness(Simulation sim) {
         this.sim = sim;
+    }
+
+    /** How often the first half of L1 was checked. */
+    int checkedFailovers() {
+        return checkedFailovers;
     }
 
     /** Whether applications write to the published master. */
@@ -145,6 +156,7 @@ final class Liveness {
                         .isInMaintenance(each.address(), sim.leader().wallMillis()))
                 .toList();
         sim.trace("L1: " + ready);
+        checkedFailovers++;
         failMaster.run();
         boolean blocksWrites = warns(ready, "writes would block");
         long netTimeoutMillis = warns(ready, "needs 60 s to detect a dead master") ? 60_000 : 0;
@@ -325,7 +337,7 @@ final class Liveness {
                         && !sim.cluster().policy().noPromote().contains(each.address()));
     }
 
-    /** Checks L3. All faults must have ended. */
+    /** Checks L2 for every server. All faults must have ended. */
     void checkConvergence() {
         for (int round = 0; round < MAX_COMMANDS; round++) {
             checkRecovery(() -> {});
@@ -337,7 +349,95 @@ final class Liveness {
             }
         }
         sim.runUntil(() -> isEveryTenthSecond() && difference().isEmpty(), CONVERGENCE_MILLIS);
-        sim.check(difference().isEmpty(), "L3: " + difference());
+        sim.check(difference().isEmpty(), "L2: " + difference());
+    }
+
+    /**
+     * Checks L3.
+     *
+     * @param down the servers that stay down; all other faults must have ended
+     */
+    void checkHealing(Set<SimServer> down) {
+        long millis = CONVERGENCE_MILLIS + delayMillis() + hookMillis();
+        BooleanSupplier isHealed = () -> isEveryTenthSecond() && damage(down).isEmpty();
+        if (!sim.runUntil(isHealed, millis) && hasStatus() && sim.status().awaitsFailoverLimit()) {
+            sim.operator.run(Commands.RELEASE_FAILOVERS);
+            sim.runUntil(isHealed, millis);
+        }
+        sim.check(damage(down).isEmpty(), "L3: " + damage(down));
+    }
+
+    /** One thing that the leader has yet to heal; empty if there is none. */
+    private String damage(Set<SimServer> down) {
+        if (!hasStatus() || !isServed() || sim.cluster().isReparenting()) {
+            return "no node leads, the master accepts no writes, or a reparent is running";
+        }
+        if (!sim.cluster().roles().rebuilding().isEmpty()) {
+            return "a rebuild is running";
+        }
+        List<SimServer> usable = usableServers(down);
+        if (!isProtected()) {
+            boolean needsRebuild =
+                    !canProtect(usable) && sim.servers.all().stream().anyMatch(this::awaitsManualRebuild);
+            if (!needsRebuild && !isOnlyInCooldown()) {
+                return "the cluster is not protected: " + sim.status();
+            }
+        }
+        return replicaDifference(usable);
+    }
+
+    private boolean hasStatus() {
+        return sim.log.leader() != null && sim.leader().status() != null;
+    }
+
+    /** For an asynchronous cluster, whether it is ready. */
+    boolean isProtected() {
+        return sim.cluster().policy().isLossless() ? sim.cluster().roles().isProtected() : isReady();
+    }
+
+    boolean isReady() {
+        return sim.status().readiness() instanceof Readiness.Ready;
+    }
+
+    /** A cooldown keeps an asynchronous cluster from being ready. It does not affect the protection by semi-sync. */
+    private boolean isOnlyInCooldown() {
+        return !sim.cluster().policy().isLossless()
+                && sim.status().has(Condition.FAILOVER_UNAVAILABLE)
+                && sim.status().readiness() instanceof Readiness.Blocked blocked
+                && blocked.blockers().stream().allMatch(each -> each.kind() == Blocker.Kind.COOLDOWN);
+    }
+
+    private boolean awaitsManualRebuild(SimServer server) {
+        return sim.status().conditions().stream()
+                        .anyMatch(each -> server.address().equals(each.server())
+                                && ((each.kind() == Condition.ERRANT_TRANSACTIONS && server.hasMoreThan(sim.master()))
+                                        || (each.kind() == Condition.PURGED_TRANSACTIONS
+                                                && server.needsPurgedOf(sim.master()))))
+                && !sim.erasures.isDueAutomatically(server);
+    }
+
+    /**
+     * The servers that neither stay down nor wait for a manual rebuild, and are not below such an intermediate master.
+     */
+    List<SimServer> usableServers(Set<SimServer> down) {
+        Predicate<SimServer> isLost = server -> down.contains(server) || awaitsManualRebuild(server);
+        return sim.servers.all().stream()
+                .filter(isLost.negate())
+                .filter(each -> {
+                    Integer above = sim.setup.intermediateMasters.get(each.index() + 1);
+                    return above == null || each.source() != sim.db(above) || !isLost.test(sim.db(above));
+                })
+                .toList();
+    }
+
+    /**
+     * Whether these servers are enough for a master and its ACKs or, without semi-sync, for a master and a candidate.
+     */
+    boolean canProtect(List<SimServer> servers) {
+        IntStream numbers = servers.stream().mapToInt(each -> each.index() + 1);
+        return sim.setup.requiredAcks > 0
+                ? numbers.filter(sim.setup::sendsAcks).count() > sim.setup.requiredAcks
+                : numbers.filter(each -> !sim.setup.noPromote.contains(each)).count() > 1;
     }
 
     private boolean isEveryTenthSecond() {
@@ -358,7 +458,26 @@ final class Liveness {
                         && !master.waitsForAcks())) {
             return "the master has a source, or does not wait for ACKs";
         }
-        for (SimServer each : sim.servers.all()) {
+        String ofReplicas = replicaDifference(sim.servers.all());
+        if (!ofReplicas.isEmpty()) {
+            return ofReplicas;
+        }
+        for (SimNode node : sim.nodes) {
+            ClusterStatus status = node.status();
+            if (!master.address().equals(sim.applications.published(node.index()))) {
+                return "the store of " + node + " does not name " + master;
+            }
+            if (status == null || !isAcceptable(status)) {
+                return node + " shows " + status;
+            }
+        }
+        return "";
+    }
+
+    private String replicaDifference(List<SimServer> servers) {
+        SimServer master = sim.master();
+        RegisteredCluster cluster = sim.cluster();
+        for (SimServer each : servers) {
             if (each != master && (each.isWritable() || each.waitsForAcks() || !each.replicatesFrom(master))) {
                 return each + " is not a replica of " + master;
             }
@@ -380,15 +499,6 @@ final class Liveness {
                             != cluster.policy().semiSync().servers().contains(each.address())
                     && cluster.policy().isAutomatic()) {
                 return each + (each.isAcknowledging() ? " sends" : " does not send") + " ACKs";
-            }
-        }
-        for (SimNode node : sim.nodes) {
-            ClusterStatus status = node.status();
-            if (!master.address().equals(sim.applications.published(node.index()))) {
-                return "the store of " + node + " does not name " + master;
-            }
-            if (status == null || !isAcceptable(status)) {
-                return node + " shows " + status;
             }
         }
         return "";

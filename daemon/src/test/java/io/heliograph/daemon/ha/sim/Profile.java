@@ -6,10 +6,13 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The faults of a {@link RandomHistory}. A mix of all kinds seldom reaches a particular rare state. So each other
- * profile has short histories with one compound fault, its focus, and up to three related faults.
+ * The faults of a {@link RandomHistory}. All profiles but {@link #ORDINARY} have compound failures. A mix of all kinds
+ * seldom reaches a particular rare state. So a focused profile has short histories with one compound fault, its focus,
+ * and up to three related faults.
  */
 enum Profile {
+    /** {@link OrdinaryFailures} draws the faults. */
+    ORDINARY(RareStates.MASTER_RESTARTED, Kind.KILL_SERVER),
     MIXED(RareStates.MASTER_RESTARTED, Kind.KILL_SERVER, Kind.values()),
     CRASHES(
             RareStates.MASTER_RESTARTED,
@@ -52,10 +55,10 @@ enum Profile {
     }
 
     boolean isFocused() {
-        return this != MIXED;
+        return this != MIXED && this != ORDINARY;
     }
 
     int episodes() {
-        return isFocused() ? 1 : 2;
+        return this == MIXED ? 2 : 1;
     }
 }

@@ -13,9 +13,10 @@ import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 
 /**
- * One random history: a cluster, and the episodes of its {@link Profile}. In each, faults overlap; then most of them
- * end, and the cluster must recover, and must survive the failure of its master if it says so; then all of them end,
- * and it must converge. Last, only the nodes have faults.
+ * One random history: a cluster, and either {@link OrdinaryFailures} or the compound episodes of its {@link Profile}.
+ * In each episode, faults overlap. Then most of them end, and the cluster must recover, and must survive the failure of
+ * its master if it says so. Then all of them end, and it must converge. The operator may help with both. Last, only the
+ * nodes have faults.
  */
 final class RandomHistory {
 
@@ -34,12 +35,15 @@ final class RandomHistory {
     private final Simulation sim;
     private final Faults faults;
     private final Liveness liveness;
-    private int checkedFailovers;
+    private boolean neededOperator;
 
     RandomHistory(Profile profile, long seed) {
         this.profile = profile;
         random = new SplittableRandom(seed).split();
         Setup setup = withSettings(addHooks(setup(), seed), new SplittableRandom(seed + SETTINGS_OFFSET));
+        if (profile == Profile.ORDINARY) {
+            OrdinaryFailures.allowFailover(setup);
+        }
         setup.hasDeclaredNodes = seed % 4 != 0;
         setup.showsHeartbeats = seed % 5 != 0;
         if (seed % 7 == 3) {
@@ -70,7 +74,12 @@ final class RandomHistory {
 
     /** How often L1 was checked. */
     int checkedFailovers() {
-        return checkedFailovers;
+        return liveness.checkedFailovers();
+    }
+
+    /** Whether the operator had to intervene after a compound failure; see {@link SimOperator#interventions}. */
+    boolean neededOperator() {
+        return neededOperator;
     }
 
     private boolean oneIn(int times) {
@@ -132,38 +141,44 @@ final class RandomHistory {
 
     RandomHistory run() {
         sim.run(oneIn(8) ? 500 : 6_000);
-        for (int episode = 0; episode < profile.episodes(); episode++) {
-            faults.backUp();
-            if (sim.seed % 8 == 5 && !profile.isFocused()) {
-                faults.duplicateId();
+        if (profile == Profile.ORDINARY) {
+            new OrdinaryFailures(sim, faults, liveness, random).run();
+        } else {
+            for (int episode = 0; episode < profile.episodes(); episode++) {
+                runCompoundEpisode();
             }
-            injectFaults();
-            faults.endPassing();
-            sim.run(STEADY_MILLIS);
-            liveness.checkRecovery(this::repair);
-            if (oneIn(2)) {
-                sim.operator.run("heliograph acknowledge orders");
-            }
-            if (oneIn(2)) {
-                liveness.checkProtection(faults::endOn);
-            }
-            if (awaitSteadyState()) {
-                if (liveness.checkFailover(this::failMaster)) {
-                    checkedFailovers++;
-                } else {
-                    liveness.checkNoFailover(this::failMaster);
-                }
-            }
-            repair();
-            liveness.checkConvergence();
-            sim.operator.mustTidy = false;
         }
         sim.safety.checkEqualData();
-        if (!profile.isFocused()) {
+        if (profile == Profile.MIXED) {
             checkNoHarm();
         }
         sim.safety.checkFinalMaster();
         return this;
+    }
+
+    private void runCompoundEpisode() {
+        faults.backUp();
+        if (sim.seed % 8 == 5 && !profile.isFocused()) {
+            faults.duplicateId();
+        }
+        injectFaults();
+        faults.endPassing();
+        sim.run(STEADY_MILLIS);
+        int interventions = sim.operator.interventions();
+        liveness.checkRecovery(this::repair);
+        if (oneIn(2)) {
+            sim.operator.run("heliograph acknowledge orders");
+        }
+        if (oneIn(2)) {
+            liveness.checkProtection(faults::endOn);
+        }
+        if (awaitSteadyState() && !liveness.checkFailover(this::failMaster)) {
+            liveness.checkNoFailover(this::failMaster);
+        }
+        repair();
+        liveness.checkConvergence();
+        neededOperator |= sim.operator.interventions() > interventions;
+        sim.operator.mustTidy = false;
     }
 
     /** S6. */

@@ -61,7 +61,7 @@ final class SimOperator {
 
     private final Simulation sim;
 
-    /** Whether the operator has taken over the servers, so that Heliograph does not promise to repoint them. */
+    /** Whether the operator has taken over the servers, and must restore their topology and semi-sync settings. */
     boolean mustTidy;
 
     /** Why the last switchover or failover was refused. */
@@ -69,8 +69,15 @@ final class SimOperator {
 
     private ClusterStatus statusBeforeRepairs = ClusterStatus.INITIAL;
 
+    private int interventions;
+
     SimOperator(Simulation sim) {
         this.sim = sim;
+    }
+
+    /** Counts accepted commands and manual repairs. Ending a cooldown, a pause or a maintenance does not count. */
+    int interventions() {
+        return interventions;
     }
 
     private long wallMillis() {
@@ -263,6 +270,16 @@ final class SimOperator {
 
     /** Returns false if the command is refused, or only prints something. */
     boolean run(String command) {
+        boolean isAccepted = dispatch(command);
+        if (isAccepted
+                && !command.equals("heliograph acknowledge " + ALIAS)
+                && !command.startsWith("heliograph resume")) {
+            interventions++;
+        }
+        return isAccepted;
+    }
+
+    private boolean dispatch(String command) {
         if (command.isEmpty() || command.startsWith("heliograph cluster show") || sim.log.leader() == null) {
             return false;
         }
@@ -438,7 +455,7 @@ final class SimOperator {
         }
     }
 
-    /** Does what L3 does not expect of the leader. Returns false if there was nothing to do. */
+    /** Ends pauses and maintenance, or else repairs the servers. Returns false if there was nothing to do. */
     boolean repairServers() {
         SimServer master = sim.master();
         if (!master.isWritable() || !master.isRunning()) {
@@ -465,13 +482,18 @@ final class SimOperator {
             }
         }
         if (ownsSemiSync() && sim.setup.sendsAcks(1) && !master.waitsForAcks()) {
-            sim.trace("the operator enables semi-sync on " + master);
+            intervene("enables semi-sync on " + master);
             master.setRequiredAcks(Math.max(1, sim.setup.requiredAcks));
             master.setWaitsForAcks(true);
             sim.run(REPAIR_MILLIS);
             hasRepaired = true;
         }
         return hasRepaired;
+    }
+
+    private void intervene(String action) {
+        sim.trace("the operator " + action);
+        interventions++;
     }
 
     /** Only lossless automatic failover maintains semi-sync. */
@@ -503,7 +525,7 @@ final class SimOperator {
                                 && !source.replicatesFrom(sim.master())
                                 && Warnings.hasCondition(sim.status(), source))
                         || sim.safety.hasReusedGtids(),
-                "L3: " + server + " needs the operator, but has no condition: " + sim.status());
+                "L2: " + server + " needs the operator, but has no condition: " + sim.status());
     }
 
     private boolean isIncomplete(SimServer server) {
@@ -554,7 +576,7 @@ final class SimOperator {
     }
 
     private boolean repair(SimServer server, SimServer master) {
-        boolean isTidying = mustTidy || !sim.cluster().policy().isAutomatic();
+
         boolean sendsAcks = sim.setup.sendsAcks(server.index() + 1);
         boolean hasFailedOnPurged = server.source() != null
                 && server.source().replicatesFrom(master)
@@ -567,8 +589,7 @@ final class SimOperator {
         } else if (sim.cluster().roles().runningRebuild(server.address()).isPresent()
                 || sim.rebuilds.isCopying(server)) {
             return superviseRebuild(server);
-        } else if (sim.erasures.isDueAutomatically(server)) {
-            return false;
+
         } else if (server.hasMoreThan(master)
                 || server.lacksOwnTransactionsOf(master)
                 || isShownToNeedPurged(server)
@@ -579,7 +600,7 @@ final class SimOperator {
             if (sim.setup.canRebuild && startRebuild(server)) {
                 return superviseRebuild(server);
             }
-            sim.trace("the operator rebuilds " + server);
+            intervene("rebuilds " + server);
             sim.safety.onRebuild(server);
             server.rebuildFrom(master);
             sim.erasures.onCopied(server);
@@ -590,26 +611,25 @@ final class SimOperator {
             }
         } else if (server.hasApplierError()) {
             checkIsShown(server);
+            intervene("starts the applier of " + server);
             server.startApplier();
             return true;
         } else if (server.hasFailedOnEqualIds() && !server.hasTwin()) {
             checkIsShown(server);
+            intervene("starts the receiver of " + server);
             server.startReceiver();
             return true;
-        } else if (isTidying
-                && (server.isWritable()
-                        || !server.replicatesFrom(master)
-                        || (sendsAcks && server.source() != master))) {
+        } else if (server.isWritable() || !server.replicatesFrom(master) || (sendsAcks && server.source() != master)) {
             if (server.isWritable() || !server.replicatesFrom(master)) {
                 checkIsShown(server);
             }
-            sim.trace("the operator detaches " + server);
+            intervene("detaches " + server);
             server.killClients();
             server.setWaitsForAcks(false);
             server.beginReadOnly();
             server.changeSource(null);
         } else if (ownsSemiSync() && (server.waitsForAcks() || (sendsAcks && !server.isAcknowledging()))) {
-            sim.trace("the operator corrects semi-sync on " + server);
+            intervene("corrects semi-sync on " + server);
             server.setWaitsForAcks(false);
             server.stopReceiver();
             server.setSendsAcks(sendsAcks);

@@ -1,0 +1,235 @@
+package io.heliograph.daemon.ha.sim;
+
+import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.sim.Faults.Kind;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+
+/**
+ * Two or three ordinary failures in a row, each followed by the check of L3. Only the state before a failure decides
+ * whether it may strike, and whether it may last:
+ *
+ * <ul>
+ *   <li>The cluster is protected. Servers may still be down or diverged since an earlier failure.
+ *   <li>The master fails only if readiness says <i>ready</i>.
+ *   <li>A server stays down only if it fails alone, and the others are enough to protect the cluster.
+ * </ul>
+ */
+final class OrdinaryFailures {
+
+    private static final List<Kind> OF_SERVER = List.of(
+            Kind.KILL_SERVER,
+            Kind.POWER_OFF_SERVER,
+            Kind.FREEZE_SERVER,
+            Kind.ISOLATE_SERVER,
+            Kind.ISOLATE_SERVER_WITH_APPLICATION);
+    private static final List<Kind> OF_NODE = List.of(Kind.KILL_NODE, Kind.FREEZE_NODE, Kind.ISOLATE_NODE);
+    private static final List<Kind> OF_DATA_CENTRE = List.of(Kind.KILL_DATA_CENTRE, Kind.ISOLATE_DATA_CENTRE);
+    private static final List<Long> DURATIONS = List.of(200L, 1_000L, 2_500L, 5_000L, 9_000L, 15_000L);
+
+    /** Time for a crashed server to return, and for the status to show a change. */
+    private static final long NOTICE_MILLIS = 4_000;
+
+    private final Simulation sim;
+    private final Faults faults;
+    private final Liveness liveness;
+    private final SplittableRandom random;
+
+    /** The servers that stay down, each with the action that brings it back. */
+    private final Map<SimServer, Runnable> down = new LinkedHashMap<>();
+
+    private boolean isHealing;
+
+    OrdinaryFailures(Simulation sim, Faults faults, Liveness liveness, SplittableRandom random) {
+        this.sim = sim;
+        this.faults = faults;
+        this.liveness = liveness;
+        this.random = random;
+    }
+
+    /** Removes the settings that forbid an automatic failover. A hook that fails would be a second fault. */
+    static void allowFailover(Setup setup) {
+        setup.isAutomatic = true;
+        setup.isSameDcOnly = false;
+        for (Hook hook : List.copyOf(setup.hooks())) {
+            if (!setup.behaviour(hook).failure.isEmpty()) {
+                setup.hook(hook, SimHooks.Behaviour.SUCCEEDS);
+            }
+        }
+    }
+
+    void run() {
+        sim.every(NOTICE_MILLIS, this::powerOnFencedServers);
+        liveness.checkHealing(Set.of());
+        for (int count = 2 + random.nextInt(2); count > 0; count--) {
+            prepare();
+            fail();
+            checkHealing();
+        }
+        restoreAllServers();
+    }
+
+    private boolean oneIn(int times) {
+        return random.nextInt(times) == 0;
+    }
+
+    private void checkHealing() {
+        isHealing = true;
+        sim.run(NOTICE_MILLIS);
+        liveness.checkHealing(down.keySet());
+        isHealing = false;
+    }
+
+    /** The fence hook prolongs the failure of a master until its host has power again. */
+    private void powerOnFencedServers() {
+        if (isHealing && !sim.cluster().isReparenting()) {
+            presentServers().stream()
+                    .filter(each -> each.state() == SimServer.State.POWERED_OFF && sim.hooks.hasFenced(each))
+                    .forEach(each -> each.restart(true));
+        }
+    }
+
+    private List<SimServer> presentServers() {
+        return sim.servers.all().stream()
+                .filter(each -> !down.containsKey(each))
+                .toList();
+    }
+
+    /** The operator rebuilds diverged servers only after L3 has held without that. */
+    private void restoreAllServers() {
+        if (!down.isEmpty()) {
+            sim.trace("END of the failures of " + down.keySet());
+            down.values().forEach(Runnable::run);
+            down.clear();
+            checkHealing();
+        }
+        endCooldown();
+        boolean needsRebuild = !liveness.usableServers(Set.of()).equals(sim.servers.all());
+        int interventions = sim.operator.interventions();
+        liveness.checkConvergence();
+        sim.check(needsRebuild || sim.operator.interventions() == interventions, "L3: the operator had to intervene");
+    }
+
+    private void endCooldown() {
+        sim.operator.run("heliograph acknowledge orders");
+    }
+
+    /** Everyday events between two failures. They leave the cluster protected. */
+    private void prepare() {
+        if (!liveness.canProtect(liveness.usableServers(down.keySet())) || oneIn(6)) {
+            restoreAllServers();
+        }
+        if (!liveness.isProtected() || !oneIn(5)) {
+            endCooldown();
+        }
+        if (oneIn(4) && sim.operator.run("heliograph switchover orders")) {
+            checkHealing();
+        }
+        if (oneIn(4)) {
+            inject(Kind.CHANGE_LEADER, sim.master());
+        }
+        for (SimServer each : presentServers()) {
+            each.setReceiveLag(faults.any(List.of(0L, 0L, 0L, 200L, 1_000L)));
+            sim.distanceMillis[each.index()] = oneIn(5) ? 40 : 0;
+            sim.trace(each + " lags " + each.receiveLagMillis() + " ms, and is " + sim.distanceMillis[each.index()]
+                    + " ms away");
+        }
+        sim.run(1_500);
+        liveness.checkHealing(down.keySet());
+        if (oneIn(4)) {
+            sim.after(NOTICE_MILLIS, inject(Kind.BLOCK_APPLIER, faults.any(presentServers())));
+        }
+        sim.run(random.nextLong(1_000));
+        sim.expect("L3: the cluster is protected before the next failure", NOTICE_MILLIS, liveness::isProtected);
+    }
+
+    private void fail() {
+        boolean mayMasterFail = liveness.isReady();
+        SimServer server = victim(mayMasterFail);
+        boolean isPostponed = oneIn(5);
+        if (isPostponed) {
+            sim.operator.pause(oneIn(2) ? null : faults.any(presentServers()), faults.any(DURATIONS));
+        }
+        int scope = random.nextInt(10);
+        if (scope == 0) {
+            endLater(inject(faults.any(OF_NODE), server));
+        } else if (scope == 1 && mayMasterFail) {
+            sim.trace("FAULT: " + presentServers() + " crash");
+            endLater(faults.crash(presentServers()));
+        } else if (scope == 2) {
+            endLater(inject(Kind.RESTART_SERVER, server));
+        } else if (scope < 5 && mayMasterFail && !sharesDataCentreWithDownServer(server)) {
+            endLater(inject(faults.any(OF_DATA_CENTRE), server));
+        } else {
+            failServer(server, isPostponed);
+        }
+    }
+
+    /** Favours servers that have replicas. */
+    private SimServer victim(boolean mayMasterFail) {
+        List<SimServer> victims = presentServers().stream()
+                .filter(each -> mayMasterFail || each != sim.master())
+                .toList();
+        List<SimServer> sources = victims.stream()
+                .filter(each -> victims.stream().anyMatch(replica -> replica.source() == each))
+                .toList();
+        return faults.any(sources.isEmpty() || oneIn(2) ? victims : sources);
+    }
+
+    /** The return of that data centre would end the earlier failure, too. */
+    private boolean sharesDataCentreWithDownServer(SimServer server) {
+        List<Integer> dataCentres = sim.setup.dataCentres;
+        return down.keySet().stream()
+                .anyMatch(each -> dataCentres.get(each.index()).equals(dataCentres.get(server.index())));
+    }
+
+    private void failServer(SimServer server, boolean isPostponed) {
+        Set<SimServer> lost = new HashSet<>(down.keySet());
+        lost.add(server);
+        Kind kind = faults.any(OF_SERVER);
+        // the checks need an application that reaches the master
+        boolean staysDown = kind != Kind.ISOLATE_SERVER_WITH_APPLICATION
+                && liveness.canProtect(liveness.usableServers(lost))
+                && !oneIn(5);
+        if (!staysDown && oneIn(2)) {
+            endLater(inject(kind, server));
+            return;
+        }
+        Runnable failure = () -> {
+            down.put(server, inject(kind, server));
+            maybeChangeLeader();
+        };
+        if (server != sim.master() || isPostponed || !liveness.checkFailover(failure)) {
+            failure.run();
+        }
+        if (staysDown) {
+            sim.trace(server + " stays down");
+        } else {
+            endLater(Objects.requireNonNull(down.remove(server)));
+        }
+    }
+
+    private void endLater(Runnable end) {
+        maybeChangeLeader();
+        sim.run(faults.any(DURATIONS));
+        sim.trace("END of the failure");
+        end.run();
+    }
+
+    private void maybeChangeLeader() {
+        if (oneIn(4)) {
+            sim.after(random.nextLong(3_000), () -> sim.log.elect(faults.any(sim.nodes)));
+        }
+    }
+
+    private Runnable inject(Kind kind, SimServer server) {
+        SimNode node = oneIn(2) ? sim.leader() : faults.any(sim.nodes);
+        sim.trace("FAULT " + kind + " (" + server + ", " + node + ")");
+        return faults.inject(kind, server, node, 0);
+    }
+}

@@ -1,5 +1,7 @@
 package io.heliograph.command;
 
+import io.heliograph.command.ServerState.NoLossProof;
+import io.heliograph.command.ServerState.SemiSyncRole;
 import io.heliograph.kv.Entry;
 import io.heliograph.net.HostPort;
 import java.io.ByteArrayOutputStream;
@@ -234,48 +236,141 @@ public final class BinaryFormat {
         return new Placement(readTexts(in), readHostPorts(in), in.readBoolean());
     }
 
-    /** Writes the version, the protection, the sorted addresses, and then the entry of each. */
     static void writeRoleState(DataOutputStream out, RoleState state) throws IOException {
         out.writeLong(state.version());
         out.writeByte(state.protection().wireId());
+        MasterState master = state.master();
+        writeBooleans(
+                out,
+                master.mustEnableEvents(),
+                master.mustEnableSemiSync(),
+                master.isSemiSyncLeftOn(),
+                master.isDurable());
+        writeOptional(out, master.lostCommits(), (unused, lost) -> {
+            writeString(out, lost.reusableGtids());
+            writeHostPorts(out, lost.possibleHolders());
+        });
         List<HostPort> servers = Monitoring.sorted(List.copyOf(state.servers().keySet()));
         writeHostPorts(out, servers);
         for (HostPort server : servers) {
-            RoleState.Server entry = state.of(server);
-            writeString(out, entry.runId());
-            out.writeLong(entry.relayLog().file());
-            out.writeLong(entry.relayLog().start());
-            out.writeLong(entry.relayLog().threadStarts());
-            writeList(out, entry.flags(), (unused, flag) -> out.writeByte(flag.wireId()));
-            writeHostPorts(out, entry.formerSources());
-            writeString(out, entry.fencedGtids());
-            writeString(out, entry.ambiguousGtids());
-            writeString(out, entry.errantGtids());
-            writeMissingSchemas(out, entry.missingSchemas());
-            writeOptional(out, entry.rebuild(), BinaryFormat::writeRebuild);
+            writeServerState(out, state.of(server));
         }
     }
 
     static RoleState readRoleState(DataInputStream in) throws IOException {
         long version = in.readLong();
         RoleState.Protection protection = ofWireId(RoleState.Protection.values(), RoleState.Protection::wireId, in);
-        Map<HostPort, RoleState.Server> servers = new HashMap<>();
+        MasterState master = new MasterState(
+                in.readBoolean(),
+                in.readBoolean(),
+                in.readBoolean(),
+                in.readBoolean(),
+                in.readBoolean() ? new MasterState.LostCommits(readString(in), readHostPorts(in)) : null);
+        Map<HostPort, ServerState> servers = new HashMap<>();
         for (HostPort server : readHostPorts(in)) {
-            servers.put(
-                    server,
-                    new RoleState.Server(
-                            readString(in),
-                            new RelayLog(in.readLong(), in.readLong(), in.readLong()),
-                            Set.copyOf(readList(
-                                    in, unused -> ofWireId(RoleState.Flag.values(), RoleState.Flag::wireId, in))),
-                            readHostPorts(in),
-                            readString(in),
-                            readString(in),
-                            readString(in),
-                            readMissingSchemas(in),
-                            in.readBoolean() ? readRebuild(in) : null));
+            servers.put(server, readServerState(in));
         }
-        return new RoleState(version, protection, servers);
+        return new RoleState(version, protection, master, servers);
+    }
+
+    private static void writeServerState(DataOutputStream out, ServerState server) throws IOException {
+        writeString(out, server.identity().id());
+        writeString(out, server.identity().acceptedGtids());
+        writeString(out, server.runId());
+        writeVerdict(out, server.verdict());
+        out.writeBoolean(server.isInSemiSyncSet());
+        if (server.semiSyncRole() instanceof SemiSyncRole.Inside inside) {
+            out.writeBoolean(inside.isVerified());
+            out.writeLong(inside.relayLog().file());
+            out.writeLong(inside.relayLog().start());
+            out.writeLong(inside.relayLog().threadStarts());
+        }
+        writeHostPorts(out, server.formerSources());
+        writeBooleans(out, server.startsWithAcks(), server.isDeclaredStopped());
+        out.writeByte(ordinalOf(server.replacement()));
+        out.writeByte(ordinalOf(server.pending().rejoin()));
+        writeBooleans(out, server.startsReceiver(), server.startsApplier(), server.isBelowDonor());
+        out.writeByte(ordinalOf(server.data().completeness()));
+        writeNoLossProof(out, server.noLossProof());
+        writeMissingSchemas(out, server.missingSchemas());
+        writeOptional(out, server.rebuild(), BinaryFormat::writeRebuild);
+    }
+
+    private static ServerState readServerState(DataInputStream in) throws IOException {
+        return new ServerState(
+                new ServerState.Identity(readString(in), readString(in), readString(in)),
+                readVerdict(in),
+                in.readBoolean()
+                        ? new SemiSyncRole.Inside(
+                                in.readBoolean(), new RelayLog(in.readLong(), in.readLong(), in.readLong()))
+                        : SemiSyncRole.OUTSIDE,
+                new ServerState.UnseenAcks(readHostPorts(in), in.readBoolean(), in.readBoolean()),
+                ofWireId(ServerState.Replacement.values(), BinaryFormat::ordinalOf, in),
+                new ServerState.PendingWork(
+                        ofWireId(ServerState.Rejoin.values(), BinaryFormat::ordinalOf, in),
+                        in.readBoolean(),
+                        in.readBoolean(),
+                        in.readBoolean()),
+                new ServerState.Data(
+                        ofWireId(ServerState.Completeness.values(), BinaryFormat::ordinalOf, in),
+                        readNoLossProof(in),
+                        readMissingSchemas(in),
+                        in.readBoolean() ? readRebuild(in) : null));
+    }
+
+    private static void writeVerdict(DataOutputStream out, Verdict verdict) throws IOException {
+        if (verdict instanceof Verdict.Diverged diverged) {
+            out.writeByte(2);
+            out.writeByte(ordinalOf(diverged.cause()));
+            writeString(out, verdict.gtids());
+        } else if (verdict instanceof Verdict.Unchecked) {
+            out.writeByte(1);
+            writeString(out, verdict.gtids());
+        } else {
+            out.writeByte(0);
+        }
+    }
+
+    private static Verdict readVerdict(DataInputStream in) throws IOException {
+        return switch (in.readByte()) {
+            case 0 -> Verdict.CONSISTENT;
+            case 1 -> new Verdict.Unchecked(readString(in));
+            case 2 -> new Verdict.Diverged(
+                    ofWireId(Verdict.Cause.values(), BinaryFormat::ordinalOf, in), readString(in));
+            default -> throw new IOException("unknown verdict");
+        };
+    }
+
+    private static void writeNoLossProof(DataOutputStream out, NoLossProof proof) throws IOException {
+        if (proof instanceof NoLossProof.Proven proven) {
+            out.writeByte(2);
+            writeString(out, proven.fencedGtids());
+        } else if (proof instanceof NoLossProof.UntilFenced untilFenced) {
+            out.writeByte(1);
+            out.writeBoolean(untilFenced.wasSeenAwaitingAcks());
+        } else {
+            out.writeByte(0);
+        }
+    }
+
+    private static NoLossProof readNoLossProof(DataInputStream in) throws IOException {
+        return switch (in.readByte()) {
+            case 0 -> NoLossProof.UNPROVEN;
+            case 1 -> new NoLossProof.UntilFenced(in.readBoolean());
+            case 2 -> new NoLossProof.Proven(readString(in));
+            default -> throw new IOException("unknown stage of a proof");
+        };
+    }
+
+    private static void writeBooleans(DataOutputStream out, boolean... values) throws IOException {
+        for (boolean value : values) {
+            out.writeBoolean(value);
+        }
+    }
+
+    @SuppressWarnings("EnumOrdinal") // the golden files fix the order
+    private static int ordinalOf(Enum<?> value) {
+        return value.ordinal();
     }
 
     /** Writes a byte, 0 or 1, then the value if it is 1. */

@@ -111,7 +111,7 @@ public record Rebuild(
      * @param gtids every transaction that the server may have, including those in its relay log
      * @param previousClone identifies the last clone into the server, so that it is not taken for this one; empty for
      *     none
-     * @param wasIncomplete whether an earlier attempt had set {@link RoleState.Flag#INCOMPLETE}
+     * @param wasIncomplete whether an earlier attempt had set incomplete
      */
     public record Erasure(
             long term, HostPort master, String runId, String gtids, String previousClone, boolean wasIncomplete) {}

@@ -115,10 +115,10 @@ final class ClusterCommands {
         RoleState roles = cluster.roles().retaining(next.servers());
         FailoverPolicy policy = next.policy();
         if (policy.isLossless() != cluster.policy().isLossless()) {
-            roles = roles.set(cluster.master().address(), !policy.isLossless(), RoleState.Flag.SEMI_SYNC_LEFT_ON);
+            roles = roles.withMasterState(its -> its.withSemiSyncLeftOn(!policy.isLossless()));
         }
         if (policy.semiSync().requiredAcks() != cluster.policy().semiSync().requiredAcks()) {
-            return roles.withUnverifiedMembers(semiSyncReplicas(policy, cluster));
+            return roles.withUnverifiedSet(semiSyncReplicas(policy, cluster));
         }
         return roles;
     }

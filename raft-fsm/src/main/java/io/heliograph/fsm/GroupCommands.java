@@ -78,7 +78,7 @@ final class GroupCommands {
                     hasAutomatic ? each.roles().restored() : each.roles().restoredFacts();
             Monitoring unverified = each.monitoring()
                     .map(monitoring -> monitoring.withRoles(
-                            kept.withUnverifiedMembers(ClusterCommands.semiSyncReplicas(each.policy(), each))))
+                            kept.withUnverifiedSet(ClusterCommands.semiSyncReplicas(each.policy(), each))))
                     .orElse(null);
             next.clusters().put(each.withReparent(null).withMonitoring(unverified));
             next.desired().inherited.put(each.head(), each.revision());

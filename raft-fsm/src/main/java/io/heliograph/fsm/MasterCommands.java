@@ -14,7 +14,6 @@ import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.command.Master;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.fsm.CommandResult.Done;
 import io.heliograph.fsm.CommandResult.Reason;
 import io.heliograph.fsm.CommandResult.Refused;
@@ -68,7 +67,7 @@ final class MasterCommands {
             if (switchover.isPresent()) {
                 return switchover.get();
             }
-            if (cluster.roles().has(command.master().address(), Flag.INCOMPLETE)) {
+            if (cluster.roles().of(command.master().address()).isIncomplete()) {
                 return outOfService(cluster, command.master().address());
             }
             // publishing an inherited master confirms it, which needs a revision above that of every store
@@ -136,7 +135,7 @@ final class MasterCommands {
     CommandResult setDetectedMaster(ReplicatedState now, long index, SetDetectedMaster command) {
         SetMaster set = command.command();
         Optional<RegisteredCluster> known = ClusterCommands.stillCurrent(now, set.alias(), command.revision());
-        if (known.isEmpty() || known.get().roles().has(set.master().address(), Flag.INCOMPLETE)) {
+        if (known.isEmpty() || known.get().roles().of(set.master().address()).isIncomplete()) {
             return withoutKeys(false);
         }
 

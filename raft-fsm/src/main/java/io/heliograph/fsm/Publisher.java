@@ -93,8 +93,10 @@ final class Publisher {
                 reparent,
                 known.map(RegisteredCluster::restrictions).orElse(FailoverRestrictions.NONE));
         if (isChange) {
-            // a reparent replaces this by the state that its leader has computed
+            // A reparent replaces this by the state that its leader has computed.
+
             next = next.withRoles(next.roles()
+                    .withoutComparison(next.servers(), next.policy().isAutomatic())
                     .withoutRepointing()
                     .withMaster(
                             known.orElseThrow().master().address(),

@@ -89,7 +89,7 @@ public record RegisteredCluster(
         return !policy.isLossless()
                 ? SemiSync.NONE
                 : new SemiSync(
-                        Stream.concat(Stream.of(master.address()), roles().members().stream())
+                        Stream.concat(Stream.of(master.address()), roles().semiSyncSet().stream())
                                 .toList(),
                         wanted.requiredAcks(),
                         wanted.timeoutMillis());
@@ -106,8 +106,8 @@ public record RegisteredCluster(
         return reparentOrNull == null
                 ? List.of()
                 : Stream.concat(Stream.of(reparentOrNull.from()), reparentOrNull.earlierMasters().stream())
-                        .filter(server ->
-                                !server.equals(master.address()) && roles().has(server, RoleState.Flag.REJOIN))
+                        .filter(server -> !server.equals(master.address())
+                                && roles().of(server).mustRejoin())
                         .distinct()
                         .toList();
     }
@@ -117,7 +117,7 @@ public record RegisteredCluster(
         return monitoringOrNull == null
                 ? this
                 : withMonitoring(monitoringOrNull.withRoles(
-                        new RoleState(roles().version() + 1, next.protection(), next.servers())));
+                        new RoleState(roles().version() + 1, next.protection(), next.master(), next.servers())));
     }
 
     /**

@@ -21,7 +21,7 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Reparent.Fact;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
 import io.heliograph.fsm.CommandResult.Done;
 import io.heliograph.fsm.CommandResult.Reason;
@@ -134,10 +134,10 @@ final class ReparentCommands {
     private static RegisteredCluster withThreadsToRestart(RegisteredCluster cluster, Reparent reparent) {
         RoleState roles = cluster.roles();
         for (HostPort server : reparent.baseline().runningReceivers()) {
-            roles = roles.with(server, Flag.START_RECEIVER);
+            roles = roles.with(server, its -> its.withStartsReceiver(true));
         }
         for (HostPort server : reparent.baseline().runningAppliers()) {
-            roles = roles.with(server, Flag.START_APPLIER);
+            roles = roles.with(server, its -> its.withStartsApplier(true));
         }
         return cluster.withRoles(roles.retaining(cluster.servers()));
     }
@@ -176,7 +176,8 @@ final class ReparentCommands {
                 next.by());
         // keep the identities: the old master can return after weeks, or another server at its address
         Monitoring monitoring = cluster.monitoring().orElseThrow();
-        List<HostPort> replaced = Stream.concat(Stream.of(next.from()), command.roles().all(Flag.REPLACED).stream())
+        List<HostPort> replaced = Stream.concat(
+                        Stream.of(next.from()), command.roles().all(ServerState::isReplaced).stream())
                 .toList();
         List<KnownServer> kept = monitoring.known().stream()
                 .filter(each ->
@@ -261,7 +262,7 @@ final class ReparentCommands {
                 Math.max(cluster.policy().timing().cooldownMillis(), FailoverPolicy.Timing.DEFAULT.cooldownMillis());
         RegisteredCluster next = cluster.withRoles(
                 rollsBack
-                        ? cluster.roles().with(aborted.from(), Flag.ENABLE_EVENTS)
+                        ? cluster.roles().withMasterState(its -> its.withEventsToEnable(true))
                         : cluster.roles().withoutRepointing());
         record(
                 now,

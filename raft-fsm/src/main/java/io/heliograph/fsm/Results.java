@@ -1,6 +1,5 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.fsm.CommandResult.Done;
 import io.heliograph.fsm.CommandResult.Reason;
 import io.heliograph.fsm.CommandResult.Refused;
@@ -44,7 +43,7 @@ final class Results {
         String cause;
         if (cluster.roles().runningRebuild(server).isPresent()) {
             cause = " is being rebuilt; wait for that, or run heliograph abort " + arguments;
-        } else if (cluster.roles().has(server, Flag.STOP_CLONE)) {
+        } else if (cluster.roles().of(server).hasAbandonedClone()) {
             cause =
                     " is incomplete, and a clone may still be erasing it; the leader stops that as soon as it reaches the server";
         } else {

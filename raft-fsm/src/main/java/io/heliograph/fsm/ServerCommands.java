@@ -16,8 +16,9 @@ import io.heliograph.command.Command.SetRoleState;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
+import io.heliograph.command.Verdict;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import java.util.Optional;
@@ -117,18 +118,18 @@ final class ServerCommands {
                 : ClusterCommands.updateMonitored(
                         now,
                         command.alias(),
-                        cluster -> cluster.withRoles(cluster.roles()
-                                .without(server, Flag.ERRANT)
-                                .with(server, Flag.REJOIN, Flag.START_RECEIVER, Flag.START_APPLIER)));
+                        cluster -> cluster.withRoles(cluster.roles().with(server, its -> its.with(Verdict.CONSISTENT)
+                                .rejoining())));
     }
 
     static CommandResult declareStopped(ReplicatedState now, DeclareStopped command) {
         return ClusterCommands.updateMonitored(
                 now,
                 command.alias(),
-                cluster -> cluster.roles().has(command.server(), Flag.MEMBER)
-                                && !cluster.roles().has(command.server(), Flag.DECLARED_STOPPED)
-                        ? cluster.withRoles(cluster.roles().with(command.server(), Flag.DECLARED_STOPPED))
+                cluster -> cluster.roles().of(command.server()).isInSemiSyncSet()
+                                && !cluster.roles().of(command.server()).isDeclaredStopped()
+                        ? cluster.withRoles(
+                                cluster.roles().with(command.server(), its -> its.withDeclaredStopped(true)))
                         : cluster);
     }
 
@@ -138,7 +139,7 @@ final class ServerCommands {
         if (known != null
                 && server != null
                 && (known.roles().runningRebuild(server).isPresent()
-                        || known.roles().has(server, Flag.STOP_CLONE))) {
+                        || known.roles().of(server).hasAbandonedClone())) {
             return outOfService(known, server);
         }
         return ClusterCommands.updateMonitored(now, command.alias(), cluster -> {
@@ -151,12 +152,7 @@ final class ServerCommands {
                     .toList();
             RegisteredCluster accepted =
                     cluster.withMonitoring(monitoring.withKnown(monitoring.lastReplicas(), others));
-            RoleState roles = cluster.roles()
-                    .without(server, Flag.MAY_HAVE_DIVERGED, Flag.INCOMPLETE)
-                    .withAmbiguousGtids(server, "")
-                    .withErrantGtids(server, "")
-                    .withMissingSchemas(
-                            server, cluster.roles().of(server).missingSchemas().accepted());
+            RoleState roles = cluster.roles().with(server, ServerState::acceptedByOperator);
             return roles.equals(cluster.roles()) ? accepted : accepted.withRoles(roles);
         });
     }

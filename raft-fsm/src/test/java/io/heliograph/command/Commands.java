@@ -29,11 +29,14 @@ import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Command.SetRoleState;
 import io.heliograph.command.Command.SubmitMasters;
+import io.heliograph.command.ServerState.Completeness;
+import io.heliograph.command.ServerState.NoLossProof;
+import io.heliograph.command.ServerState.Replacement;
+import io.heliograph.command.ServerState.SemiSyncRole;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.nio.charset.StandardCharsets;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -86,17 +89,19 @@ final class Commands {
     private static final RoleState ROLES = new RoleState(
             9,
             RoleState.Protection.COMMITTING_ALONE,
+            new MasterState(true, false, true, false, new MasterState.LostCommits("0-3:2-4", List.of(IPV6.address()))),
             Map.of(
                     IPV4.address(),
-                            new RoleState.Server(
-                                    "1700000000",
-                                    new RelayLog(2, -293, 1),
-                                    // those that existed when the golden bytes were made
-                                    EnumSet.range(RoleState.Flag.MEMBER, RoleState.Flag.SEEN_AWAITING_ACKS),
-                                    List.of(IPV6.address()),
-                                    "0-1:1-9",
-                                    "0-2:5-7",
-                                    "0-3:2-4",
+                    new ServerState(
+                            new ServerState.Identity("1", "0-1:1-4", "1700000000"),
+                            new Verdict.Diverged(Verdict.Cause.RESTORED_GROUP, "0-2:5-7"),
+                            new SemiSyncRole.Inside(false, new RelayLog(2, -293, 1)),
+                            new ServerState.UnseenAcks(List.of(IPV6.address()), true, false),
+                            Replacement.FENCED,
+                            new ServerState.PendingWork(ServerState.Rejoin.NEEDS_PURGED, true, false, true),
+                            new ServerState.Data(
+                                    Completeness.ABANDONED_CLONE,
+                                    new NoLossProof.Proven("0-1:1-9"),
                                     new MissingSchemas("1700000002", List.of("shop"), 3, true),
                                     new Rebuild(
                                             8,
@@ -106,18 +111,14 @@ final class Commands {
                                                     3, IPV6.address(), "1700000001", "0-1:1-8", "earlier", true),
                                             new Rebuild.Progress(5, 6),
                                             new Reparent.Wait("no-donor", null, "why", "run"),
-                                            List.of(new Step(1_700_000_000_000L, Step.Type.SAVED, "file")))),
+                                            List.of(new Step(1_700_000_000_000L, Step.Type.SAVED, "file"))))),
                     IPV6.address(),
-                            new RoleState.Server(
-                                    "",
-                                    RelayLog.EMPTY,
-                                    Set.of(RoleState.Flag.REJOIN),
-                                    List.of(),
-                                    "",
-                                    "",
-                                    "",
-                                    MissingSchemas.NOT_COMPARED,
-                                    null)));
+                    ServerState.INITIAL
+                            .with(new Verdict.Unchecked("0-2:5-7"))
+                            .with(Replacement.UNFENCED)
+                            .with(new NoLossProof.UntilFenced(true))
+                            .withIncomplete(true)
+                            .rejoining()));
 
     private Commands() {}
 
@@ -311,24 +312,14 @@ final class Commands {
                 .as((donor, method, discards, attempt) ->
                         new Rebuild.Plan(donor, method, discards, discards ? List.of("reports") : List.of(), attempt));
         Arbitrary<RoleState> roles = Combinators.combine(
-                        reparents,
-                        Arbitraries.of(RoleState.Protection.values()),
-                        Arbitraries.of(RoleState.Flag.values()).set())
-                .as((each, protection, flags) -> new RoleState(
+                        reparents, Arbitraries.of(RoleState.Protection.values()), serverStates())
+                .as((each, protection, server) -> new RoleState(
                         each.id(),
                         protection,
-                        Map.of(
-                                each.from(),
-                                new RoleState.Server(
-                                        each.reason(),
-                                        new RelayLog(2, -293, 1),
-                                        flags,
-                                        each.earlierMasters(),
-                                        "",
-                                        "",
-                                        "",
-                                        MissingSchemas.NOT_COMPARED,
-                                        null))));
+                        MasterState.INITIAL
+                                .withEventsToEnable(server.mustRejoin())
+                                .withDurable(server.isReplaced()),
+                        Map.of(each.from(), server.withRunId(each.reason()).withFormerSources(each.earlierMasters()))));
         return Map.ofEntries(
                 Map.entry(
                         Pause.class,
@@ -540,5 +531,36 @@ final class Commands {
 
     private interface TextArbitrary {
         Arbitrary<String> ofMaxLength(int max);
+    }
+
+    private static Arbitrary<ServerState> serverStates() {
+        Arbitrary<Verdict> verdicts = Arbitraries.oneOf(
+                Arbitraries.of(Verdict.CONSISTENT, new Verdict.Unchecked("a:1-2")),
+                Arbitraries.of(Verdict.Cause.values()).map(cause -> new Verdict.Diverged(cause, "a:3-4")));
+        Arbitrary<NoLossProof> proofs = Arbitraries.of(
+                NoLossProof.UNPROVEN,
+                new NoLossProof.UntilFenced(false),
+                new NoLossProof.UntilFenced(true),
+                new NoLossProof.Proven("a:1-9"));
+        return Combinators.combine(
+                        verdicts,
+                        proofs,
+                        Arbitraries.of(Replacement.values()),
+                        Arbitraries.of(Completeness.values()),
+                        Arbitraries.of(true, false).list().ofSize(9))
+                .as((verdict, proof, replacement, completeness, bits) -> ServerState.INITIAL
+                        .with(verdict)
+                        .with(proof)
+                        .with(replacement)
+                        .with(completeness)
+                        .inSemiSyncSet(bits.get(0))
+                        .withVerified(bits.get(1))
+                        .withStartsWithAcks(bits.get(2))
+                        .withDeclaredStopped(bits.get(3))
+                        .withRejoin(bits.get(4))
+                        .withNeedsPurged(bits.get(5))
+                        .withStartsReceiver(bits.get(6))
+                        .withStartsApplier(bits.get(7))
+                        .withBelowDonor(bits.get(8)));
     }
 }

@@ -103,7 +103,7 @@ class StateMachineConfigurationTest {
                                 .get("orders")
                                 .orElseThrow()
                                 .roles()
-                                .withRunId(DB1, "run")),
+                                .with(DB1, its -> its.withRunId("run"))),
                 new Command.RecordNotified(1),
                 Machine.submit(Machine.aliased("orders", "db1:3306", "10.0.0.2")),
                 Machine.put("feature/x", "on"))) {

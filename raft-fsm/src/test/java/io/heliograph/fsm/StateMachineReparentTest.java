@@ -19,9 +19,9 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Reparent.Kind;
 import io.heliograph.command.Reparent.Phase;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.RoleState.Protection;
 import io.heliograph.command.SemiSync;
+import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
 import io.heliograph.fsm.CommandResult.Reason;
 import io.heliograph.net.HostPort;
@@ -75,7 +75,7 @@ class StateMachineReparentTest {
     }
 
     private PromoteMaster promotion(long reparent, String master, boolean hasOldMasterReturned) {
-        RoleState roles = cluster().roles().with(cluster().master().address(), Flag.REJOIN);
+        RoleState roles = cluster().roles().with(cluster().master().address(), its -> its.withRejoin(true));
         return new PromoteMaster(reparent, Machine.publish("orders", master), roles, hasOldMasterReturned, List.of());
     }
 
@@ -383,7 +383,7 @@ class StateMachineReparentTest {
     void when_the_role_state_has_changed_since_a_promotion_was_decided_then_nothing_is_published() {
         begin(true);
         PromoteMaster outdated = promotion(reparent().id(), "db2:3306", false);
-        setRoles(cluster().roles().withRunId(DB2, "run"));
+        setRoles(cluster().roles().with(DB2, its -> its.withRunId("run")));
 
         assertThat(m.done(outdated).changed()).isFalse();
     }
@@ -408,7 +408,7 @@ class StateMachineReparentTest {
         FailoverPolicy policy = cluster().policy();
         m.done(m.configure("orders", new ClusterSettings(Monitoring.Kind.MYSQL, List.of(DB1, DB3)).withPolicy(policy)));
         assertThat(cluster().roles().isProtected()).isFalse();
-        assertThat(cluster().roles().members()).isEmpty();
+        assertThat(cluster().roles().semiSyncSet()).isEmpty();
 
         setRoles(cluster().roles().with(Protection.PROTECTED));
         m.done(Machine.publish("orders", "db3:3306"));
@@ -425,7 +425,7 @@ class StateMachineReparentTest {
 
         m.done(new Command.Rejoin("orders", DB2, DB1));
 
-        assertThat(cluster().roles().all(Flag.REJOIN)).containsExactly(DB2);
+        assertThat(cluster().roles().all(ServerState::mustRejoin)).containsExactly(DB2);
     }
 
     @Test
@@ -446,7 +446,8 @@ class StateMachineReparentTest {
         m.machine.restore(m.machine.snapshotOfNextEpoch(7, 0, List.of()));
 
         assertThat(reparent()).isNull();
-        assertThat(cluster().roles()).isEqualTo(RoleState.NONE.with(DB1, Flag.MEMBER, Flag.UNVERIFIED));
+        assertThat(cluster().roles()).isEqualTo(RoleState.NONE.with(DB1, its -> its.inSemiSyncSet(true)
+                .withVerified(false)));
         m.done(new Pause("", null, 60_000, 1, ""));
         assertThat(m.machine.state().pausedUntil())
                 .as("another pause does not replace it")
@@ -483,7 +484,7 @@ class StateMachineReparentTest {
         advance(Phase.REPOINTING);
         advance(Phase.DONE);
         assertThat(reparent().phase()).isEqualTo(Phase.DONE);
-        assertThat(cluster().roles().all(Flag.REJOIN)).containsExactly(DB1);
+        assertThat(cluster().roles().all(ServerState::mustRejoin)).containsExactly(DB1);
         assertThat(cluster().needsReconciling()).isTrue();
     }
 

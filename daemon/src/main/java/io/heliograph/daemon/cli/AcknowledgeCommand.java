@@ -34,7 +34,7 @@ final class AcknowledgeCommand extends WriteCommand {
             paramLabel = "SERVER",
             description =
                     "Instead, accept the data that is now at this address, for example after a restore. Clears"
-                            + " identity-changed, missing-transactions and missing-schemas, and puts a server that a rebuild has left incomplete back into service, without a check. Needs the role admin.")
+                            + " identity-changed, missing-transactions, missing-schemas and a past divergence, and puts a server that a rebuild has left incomplete back into service, without a check. Needs the role admin.")
     @Nullable
     String server;
 

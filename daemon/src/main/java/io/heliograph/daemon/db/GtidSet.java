@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,11 @@ public final class GtidSet {
 
     /** The empty set, also used for a server without GTIDs. */
     public static final GtidSet NONE = new GtidSet("");
+
+    private static final int MAX_INTERVALS = 100;
+
+    /** A UUID, a colon and a tag of 32 characters. */
+    private static final int MAX_ORIGIN_LENGTH = 69;
 
     private @Nullable String text;
     /** The intervals of each origin, each as its first and last number. */
@@ -100,6 +106,29 @@ public final class GtidSet {
         return upTo(ends).intersection(new GtidSet(origins(), null));
     }
 
+    /**
+     * As {@link #compacted}, but with at most {@value #MAX_INTERVALS} intervals, the lowest of each origin first. A
+     * server must not be able to fill the Raft log.
+     */
+    public GtidSet abridged() {
+        Map<String, List<long[]>> all = new TreeMap<>(compacted().origins());
+        all.keySet().removeIf(origin -> origin.length() > MAX_ORIGIN_LENGTH);
+        int perOrigin = Math.max(1, MAX_INTERVALS / Math.max(1, all.size()));
+        Map<String, List<long[]>> kept = new HashMap<>();
+        all.entrySet().stream()
+                .limit(MAX_INTERVALS)
+                .forEach(each -> kept.put(
+                        each.getKey(), each.getValue().stream().limit(perOrigin).toList()));
+        return new GtidSet(kept, null);
+    }
+
+    /** The transactions of the origins that the other set has, too. */
+    GtidSet withOriginsOf(GtidSet other) {
+        Map<String, List<long[]>> shared = new HashMap<>(origins());
+        shared.keySet().retainAll(other.origins().keySet());
+        return new GtidSet(shared, null);
+    }
+
     /** The last transaction of each origin. */
     GtidSet lastOfEachOrigin() {
         Map<String, List<long[]>> ends = new HashMap<>(origins());
@@ -116,6 +145,23 @@ public final class GtidSet {
             }
         });
         return new GtidSet(some, null);
+    }
+
+    /**
+     * Every GTID that the server with this id could issue, and that this set lacks. On MariaDB, the result covers
+     * domain 0 and the domains of this set.
+     */
+    public GtidSet unusedBy(String id) {
+        Map<String, Long> ends = new HashMap<>();
+        long end = Long.MAX_VALUE - 1;
+        of(id).origins().keySet().forEach(origin -> ends.put(origin, end));
+        if (Flavor.ofId(id).hasUniqueId()) {
+            ends.put(id, end);
+        } else {
+            ends.put("0-" + id, end);
+            lastByDomain().keySet().forEach(domain -> ends.put(domain + id, end));
+        }
+        return upTo(ends).subtract(this);
     }
 
     /** MySQL can add a tag to its server_uuid; MariaDB puts a domain before its server_id. */

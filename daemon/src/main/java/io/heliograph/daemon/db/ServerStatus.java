@@ -356,7 +356,9 @@ public record ServerStatus(
      */
     public GtidSet ownMissingFrom(ServerStatus other) {
         GtidSet missing = other.position.union(other.history).of(id).subtract(executed());
-        return everOriginated().isEmpty() && !history.isEmpty() ? missing.notBefore(position) : missing;
+        return history.isEmpty() || missing.isEmpty()
+                ? missing
+                : missing.withOriginsOf(history).union(missing.notBefore(position));
     }
 
     /**

@@ -57,4 +57,31 @@ class GtidSetTest {
                         .size())
                 .isEqualTo(100_000));
     }
+
+    @Test
+    void when_a_set_has_thousands_of_intervals_then_its_abridged_form_keeps_the_first_of_each_origin() {
+        GtidSet huge = GtidSet.parse(
+                "b:7,a" + IntStream.range(1, 5_000).mapToObj(i -> ":" + 2 * i).collect(Collectors.joining()));
+
+        assertThat(huge.abridged().toString())
+                .startsWith("a:2-2:4-4")
+                .endsWith(",b:7-7")
+                .hasSizeLessThan(1_000);
+    }
+
+    @Test
+    void when_a_mariadb_server_has_two_domains_then_its_unused_gtids_cover_both() {
+        GtidSet unused = GtidSet.ofMariaDb("0-1-10,5-2-3").unusedBy("1");
+
+        assertThat(GtidSet.ofMariaDb("0-1-12,5-1-4,5-2-9").intersection(unused)).hasToString("0-1:11-12,5-1:1-4");
+    }
+
+    @Test
+    void when_a_restored_mariadb_server_lists_its_own_writes_in_one_domain_then_it_has_skipped_none_in_another() {
+        GtidSet position = GtidSet.ofMariaDb("0-2-200,1-1-5");
+        ServerStatus master = ServerStatus.of("2", "", 0, 0, position, GtidSet.ofMariaDb("0-1-100,0-2-200,1-1-5"));
+
+        assertThat(ServerStatus.of("1", "", 0, 0, position, position).ownMissingFrom(master))
+                .isEqualTo(GtidSet.NONE);
+    }
 }

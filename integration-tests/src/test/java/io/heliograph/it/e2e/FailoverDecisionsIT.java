@@ -386,7 +386,49 @@ class FailoverDecisionsIT extends ReparentFixture {
         databases.run(1, "insert into notes values (200)", "insert into notes values (300)");
         databases.server(3).startWithoutWaiting();
 
-        awaitErrantTransactions(3, "whose GTIDs it has reused");
+        awaitErrantTransactions(3, "whose GTIDs may have been reused");
+    }
+
+    @Test
+    void when_a_failover_is_aborted_beside_a_master_that_has_lost_a_row_then_the_advice_keeps_that_row()
+            throws Exception {
+        configureReadOnlyStart(1);
+        String beforeLoss = query(1, "select @@gtid_binlog_state");
+        try (Connection backup = connect(3);
+                Statement lock = backup.createStatement()) {
+            lock.execute("lock tables notes read");
+            killMasterWithThirdServerAhead();
+            databases.run(3, "stop slave io_thread");
+            databases.server(1).startWithoutWaiting();
+            await().atMost(SOON).ignoreExceptions().until(() -> !isWritable(1));
+            databases.run(
+                    1,
+                    "set session sql_log_bin = 0",
+                    "delete from notes",
+                    "set session sql_log_bin = 1",
+                    "reset master",
+                    "set global gtid_binlog_state = '" + beforeLoss + "'",
+                    "flush local binary logs",
+                    "flush local binary logs",
+                    "flush local binary logs");
+            CompletableFuture<JsonResponse> running = CompletableFuture.supplyAsync(() -> failover(Map.of()));
+            await("the blocker").atMost(SOON).until(() -> topology()
+                    .at("/lastOperation/timeline")
+                    .toString()
+                    .contains(address(3) + " is applying its relay log"));
+
+            JsonNode aborted = group.awaitLeader()
+                    .post("/v1/clusters/orders/abort", Map.of())
+                    .orThrow();
+
+            assertThat(aborted.path("nextStep").asText())
+                    .contains("has lost transactions that it had sent to " + address(3))
+                    .endsWith("heliograph failover orders");
+            assertThat(running.join().status()).isEqualTo(409);
+        }
+        failover(Map.of()).orThrow();
+        awaitMaster(3);
+        assertThat(query(3, "select count(*) from notes")).isEqualTo("1");
     }
 
     private void awaitErrantTransactions(int server, String message) {

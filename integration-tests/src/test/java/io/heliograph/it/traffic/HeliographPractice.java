@@ -246,6 +246,14 @@ final class HeliographPractice implements Practice {
         return reparents;
     }
 
+    /** Ends the verdict of a diverged server that the operator has repaired. */
+    void acceptServer(DataCentre repaired) {
+        String body = JSON.createObjectNode()
+                .put("server", repaired.database().address())
+                .toString();
+        await(() -> send("POST", "/v1/clusters/orders/acknowledge", body));
+    }
+
     /** Turns automatic failover on, and ends the cooldown. */
     void enableAutoFailover() {
         ObjectNode settings = JSON.createObjectNode().put("autoFailover", true).put("force", true);
@@ -279,8 +287,7 @@ final class HeliographPractice implements Practice {
         JsonNode response = send(request(at, "/v1/clusters/orders/switchover")
                 .timeout(SOON)
                 .header("Content-Type", "application/json")
-                .POST(BodyPublishers.ofString(
-                        "{\"ignore\":[\"suspected-errant-transactions\",\"privileged-client\",\"undeliverable\"]}"))
+                .POST(BodyPublishers.ofString("{\"ignore\":[\"privileged-client\",\"undeliverable\"]}"))
                 .build());
         String problem = response.path("detail").asText(lastProblem);
         if (!problem.equals(lastProblem)) {

@@ -367,6 +367,7 @@ final class Operator {
             checkLoss(old, otherTransactions, heliograph.errantTransactionsMessage());
             old.database().discardErrantGtids(master.database());
             repoint(old, "");
+            heliograph.acceptServer(old);
         }
         heliograph.enableAutoFailover();
     }

@@ -3,7 +3,7 @@ package io.heliograph.daemon.ha.control;
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Reparent.Fact;
-import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ActiveCondition;
@@ -155,7 +155,6 @@ final class ClusterController {
                             cluster, detector.lastWritable(), () -> observer.likelyCandidate(cluster));
                 }
                 result.value().result().ifPresent(status -> {
-                    detector.observeForExclusion(cluster, server, status, view -> observer.candidates(cluster, view));
                     if (mayInspect) {
                         inspections.inspectReplica(cluster, server, status, reconciler.memory());
                     }
@@ -270,7 +269,7 @@ final class ClusterController {
         return master.writable()
                 && canCommit(master.server())
                 && view.results().filter(ProbeResult::writable).count() == 1
-                && cluster.roles().all(RoleState.Flag.REPLACED).stream().noneMatch(view::isReachable)
+                && cluster.roles().all(ServerState::isReplaced).stream().noneMatch(view::isReachable)
                 && !cluster.isChangingMaster()
                 && !(cluster.isReparenting() && settings.hooks().contains(Hook.POST_PROMOTE))
                 && cluster.roles().rebuilding().isEmpty();
@@ -278,7 +277,7 @@ final class ClusterController {
 
     /** Its fence waits for no other cluster. */
     private boolean isReplacedMasterBack(RegisteredCluster cluster) {
-        return cluster.roles().all(RoleState.Flag.REPLACED).stream().anyMatch(server -> {
+        return cluster.roles().all(ServerState::isReplaced).stream().anyMatch(server -> {
             ProbeResult probe = probes.report(alias).getOrDefault(server, ProbeResult.NOT_PROBED);
             return probe.writable() || probe.bypassesReadOnly();
         });

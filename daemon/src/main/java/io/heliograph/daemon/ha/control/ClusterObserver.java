@@ -6,6 +6,7 @@ import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.FencingOutlook;
 import io.heliograph.daemon.ha.plan.Ranking;
+import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.reparent.Assessment;
 import io.heliograph.daemon.ha.topology.Isolation;
 import io.heliograph.fsm.RegisteredCluster;
@@ -108,13 +109,16 @@ final class ClusterObserver {
 
     Candidates.Observations observations(RegisteredCluster cluster) {
         Inspections current = inspections(cluster);
-        return new Candidates.Observations(
-                current.missingPrivileges(), detector(cluster).excluded(), current.replicationLoginProblem());
+        return new Candidates.Observations(current.missingPrivileges(), current.replicationLoginProblem());
     }
 
-    Candidates candidates(RegisteredCluster cluster, ClusterView view) {
-        return Candidates.forReadiness(
-                cluster, view, observations(cluster), context.now().millis());
+    private Candidates candidates(RegisteredCluster cluster, ClusterView view) {
+        return Candidates.forRequest(
+                cluster,
+                view,
+                Request.AUTOMATIC,
+                observations(cluster),
+                context.now().millis());
     }
 
     Optional<HostPort> likelyCandidate(RegisteredCluster cluster) {

@@ -10,9 +10,9 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.reparent.Assessment;
 import io.heliograph.daemon.ha.topology.DataLoss;
-import io.heliograph.daemon.ha.topology.Durability;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -30,9 +30,8 @@ final class FailoverTrigger {
      * @param hasFailed whether a recent round shows that the master has been dead for long enough
      * @param hasRound whether any monitoring round has evaluated this master
      * @param lastWritable see {@link FailureDetector#lastWritable()}
-     * @param blockedRunId the master's process that must not be repromoted; empty for none
      */
-    record Findings(boolean hasFailed, boolean hasRound, @Nullable ServerStatus lastWritable, String blockedRunId) {}
+    record Findings(boolean hasFailed, boolean hasRound, @Nullable ServerStatus lastWritable) {}
 
     private final RegisteredCluster cluster;
     private final ClusterView view;
@@ -76,7 +75,8 @@ final class FailoverTrigger {
                 .map(last -> new Step(
                         now.millis() - last.ageMillis(), Step.Type.WRITES_STOPPED, master + " was last seen writable"))
                 .toList();
-        boolean mayHaveLostCommits = Durability.mayHaveLostCommits(cluster, view);
+        FailoverPlan plan = assessment.planOfRestart();
+        boolean mayHaveLostCommits = plan.isMasterAbandoned();
         // a replica replaces such a master, and must be proven to be within the maximum data loss
         Optional<GtidSet> minimum = mayHaveLostCommits && cluster.policy().isAsynchronous()
                 ? assessment.loss().minimum(cluster.policy().maxDataLossMillis())
@@ -85,7 +85,7 @@ final class FailoverTrigger {
                 "the master " + (mayHaveLostCommits ? ServerClauses.MAY_HAVE_LOST_COMMITS : "restarted read-only");
         return assessment.mayRepromoteMaster()
                         && minimum.isPresent()
-                        && !probe.server().runId().equals(findings.blockedRunId())
+                        && plan.blockers().isEmpty()
                 ? Optional.of(automatic(minimum.get(), cause).with(outage).with(Fact.REPROMOTION))
                 : Optional.empty();
     }
@@ -134,7 +134,7 @@ final class FailoverTrigger {
                         isAsynchronous,
                         List.of(),
                         Replicas.runningReceivers(cluster, view),
-                        Replicas.runningAppliers(view),
+                        Replicas.runningAppliers(cluster, view),
                         minimumGtids),
                 "automatic failover: " + cause);
     }

@@ -1,10 +1,7 @@
 package io.heliograph.daemon.ha.control;
 
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Reparent.Fact;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
@@ -14,9 +11,8 @@ import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.model.Streak;
-import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.topology.DataLoss;
-import io.heliograph.daemon.ha.topology.ErrantTransactions;
+import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.Evidence;
 import io.heliograph.daemon.ha.topology.Isolation;
 import io.heliograph.daemon.ha.topology.Replicas;
@@ -25,14 +21,10 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.Collections;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -72,18 +64,6 @@ final class FailureDetector {
     /** The master's status when it was last writable. A restart turns semi-sync off. */
     private @Nullable ServerStatus lastWritable;
 
-    /**
-     * The process of a restarted master whose repromotion is blocked, because only a replica that cannot be
-     * promoted has its last transactions; otherwise empty. The leader begins no second repromotion of that process.
-     */
-    private String blockedRunId = "";
-
-    /** See {@link Candidates.Observations#excluded}. */
-    private Set<HostPort> excluded = Set.of();
-
-    /** The replicas that were not replicating in their last probe. */
-    private final Set<HostPort> stopped = new HashSet<>();
-
     FailureDetector(String alias, Context context, ClusterController.Probes probes, HostPort master) {
         this.alias = alias;
         this.context = context;
@@ -115,7 +95,6 @@ final class FailureDetector {
             portClosed.observe(result, false);
             noteLocalNodes(cluster);
         }
-        probe.result().ifPresent(status -> noteBlockedRepromotion(cluster, status));
     }
 
     /** See {@link ClusterController#onRound}. */
@@ -133,18 +112,6 @@ final class FailureDetector {
         NodeContact contact = context.contact();
         if (contact != null && cluster.policy().maxDataLossMillis() > 0) {
             evidence.setLocalNodes(contact.nodesIn(Isolation.dataCentreOfMaster(cluster)));
-        }
-    }
-
-    /** Without this, {@code abort} would be followed by the same failover, with the same blocker. */
-    private void noteBlockedRepromotion(RegisteredCluster cluster, ServerStatus master) {
-        Reparent reparent = cluster.reparentOrNull();
-        Reparent.Wait wait = reparent == null ? null : reparent.progress().waitingFor();
-        if (master.isWritable()) {
-            blockedRunId = "";
-        } else if (reparent != null && cluster.isDemoting() && reparent.has(Fact.REPROMOTION)) {
-            boolean hasNoCandidate = wait != null && Blocker.of(wait).kind() == Blocker.Kind.NO_CANDIDATE;
-            blockedRunId = hasNoCandidate ? master.runId() : "";
         }
     }
 
@@ -195,8 +162,7 @@ final class FailureDetector {
         return new FailoverTrigger.Findings(
                 context.isFresh(lastRound, ROUND_TTL) && hasBeenDeadLongEnough(cluster, view),
                 lastRound != null,
-                lastWritable,
-                blockedRunId);
+                lastWritable);
     }
 
     /** The master's status when it was last writable; null if this node has never seen it writable. */
@@ -266,13 +232,12 @@ final class FailureDetector {
         ProbeResult probe = probes.report(alias).get(master);
         return evidence.asOf(
                 context.moment(),
-                probe == null ? ServerHistory.NEVER : probe.history().sentMillis(),
-                excluded);
+                probe == null ? ServerHistory.NEVER : probe.history().sentMillis());
     }
 
     /**
      * This node's probes. If it has never seen the master writable, the master's last status comes from its peers: the
-     * Raft log has no server id, and its position can be hours old.
+     * Raft log's position can be hours old.
      */
     ClusterView view(RegisteredCluster cluster) {
         ClusterView view = Replicas.view(cluster, probes.report(alias));
@@ -287,52 +252,6 @@ final class FailureDetector {
                     ? probe.withHistory(probe.history().withLastWritableStatusFrom(ofPeers))
                     : probe);
         }
-        return ErrantTransactions.mark(cluster, view);
-    }
-
-    // ---- exclusions
-
-    Set<HostPort> excluded() {
-        Set<HostPort> all = new HashSet<>(excluded);
-        Sample<List<Report>> round = lastRound;
-        if (lastWritable == null && round != null) {
-            // this node has started since the master died
-            round.value().stream()
-                    .flatMap(report -> Stream.ofNullable(report.deadMasters().get(alias)))
-                    .forEach(peer -> all.addAll(peer.excluded()));
-        }
-        return all;
-    }
-
-    void observeForExclusion(
-            RegisteredCluster cluster,
-            HostPort server,
-            ServerStatus status,
-            Function<ClusterView, Candidates> candidates) {
-        if (server.equals(master)) {
-            rememberExcluded(cluster, server, candidates);
-        } else if (!status.isReplicating()) {
-            stopped.add(server);
-            rememberExcluded(cluster, server, candidates);
-        } else if (stopped.remove(server) && !cluster.isDemoting()) {
-            // the operator has started it, perhaps so that it replaces the dead master
-            excluded = excluded.stream().filter(other -> !other.equals(server)).collect(Collectors.toSet());
-        }
-    }
-
-    /**
-     * Call when the master, or a replica with a stopped thread, has just responded. Any other fault of a replica can be
-     * a consequence of the master's death, until the master responds again.
-     */
-    private void rememberExcluded(
-            RegisteredCluster cluster, HostPort server, Function<ClusterView, Candidates> candidates) {
-        ClusterView view = view(cluster);
-        if (!view.get(master).writable() || cluster.isDemoting()) {
-            return;
-        }
-        Set<HostPort> before = excluded;
-        excluded = candidates.apply(view).excluded().stream()
-                .filter(each -> server.equals(master) || each.equals(server) || before.contains(each))
-                .collect(Collectors.toSet());
+        return Divergence.withErrantTransactions(cluster, view);
     }
 }

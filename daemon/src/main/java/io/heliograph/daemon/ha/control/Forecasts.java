@@ -14,7 +14,6 @@ import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.reparent.Assessment;
 import io.heliograph.daemon.ha.reparent.Preflight;
 import io.heliograph.daemon.ha.status.FailoverOffer;
-import io.heliograph.daemon.ha.topology.Durability;
 import io.heliograph.daemon.ha.topology.Prerequisites;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
@@ -74,7 +73,10 @@ final class Forecasts {
             List<Blocker> holds = holds(state);
             Reaction reaction = Reaction.NONE;
             if (observer.dueFailover(state, cluster, view).isPresent()) {
-                reaction = isReachable && !Durability.mayHaveLostCommits(cluster, view)
+                reaction = isReachable
+                                && observer.assess(state, cluster, view)
+                                        .planOfRestart()
+                                        .resumesMaster()
                         ? Reaction.REPROMOTION
                         : Reaction.FAILOVER;
             } else if (cluster.policy().isAutomatic() && !isReachable && readiness instanceof Readiness.Ready) {

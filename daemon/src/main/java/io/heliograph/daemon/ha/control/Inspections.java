@@ -1,6 +1,5 @@
 package io.heliograph.daemon.ha.control;
 
-import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -203,7 +202,7 @@ final class Inspections {
         Moment last = current.eventsQueried;
         if (cluster.policy().isAutomatic()
                 && !cluster.isReparenting()
-                && !cluster.roles().has(current.master, RoleState.Flag.ENABLE_EVENTS)
+                && !cluster.roles().master().mustEnableEvents()
                 && (last == null || context.moment().isAfter(last.plus(EVENTS_INTERVAL)))) {
             current.eventsQueried = context.moment();
             context.call(new Call.ReadDisabledEvents(current.master), result -> result.value()

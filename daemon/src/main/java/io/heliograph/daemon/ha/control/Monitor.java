@@ -4,7 +4,7 @@ import io.heliograph.command.Command;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
-import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.detect.PromotionDetector;
 import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
@@ -18,7 +18,7 @@ import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.daemon.ha.status.Diagnosis;
-import io.heliograph.daemon.ha.topology.ErrantTransactions;
+import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.Witnesses;
@@ -187,7 +187,7 @@ final class Monitor {
         boolean isDue() {
             boolean isSettled = !isDifferent
                     && diagnosis.isHealthy()
-                    && cluster.roles().all(RoleState.Flag.ERRANT).isEmpty();
+                    && cluster.roles().all(ServerState::isDiverged).isEmpty();
             if (isSettled || isCommitting || context.isWithin(SETTLING, revisedAt)) {
                 return false;
             } else if (isOutdated) {
@@ -511,15 +511,16 @@ final class Monitor {
         progress.hasLeavingServer =
                 KnownServers.hasLeavingServer(cluster.master().address(), known, view);
         // until an old master rejoins, another server may get its address
-        cluster.roles().all(RoleState.Flag.REPLACED).stream()
-                .filter(server -> before.containsKey(server) && !cluster.roles().has(server, RoleState.Flag.ERRANT))
+        cluster.roles().all(ServerState::isReplaced).stream()
+                .filter(server -> before.containsKey(server)
+                        && !cluster.roles().of(server).isDiverged())
                 .forEach(server -> known.putIfAbsent(server, Objects.requireNonNull(before.get(server))));
         cluster.roles().restartingWithCopy().forEach(known::remove);
         Detection detection = diagnose(progress, before, known, view, areProbesLate);
         progress.set(Diagnosis.of(
                 cluster,
                 detection,
-                ErrantTransactions.mark(cluster, view),
+                Divergence.withErrantTransactions(cluster, view),
                 progress.diagnosis,
                 context.now().millis()));
         if (context.isLeader() && context.isWithin(DECISION_TIMEOUT, round.received())) {
@@ -556,7 +557,7 @@ final class Monitor {
                             : detection.detail());
         }
         HostPort proposal = detection.masterOrNull();
-        if (proposal != null && cluster.roles().has(proposal, RoleState.Flag.INCOMPLETE)) {
+        if (proposal != null && cluster.roles().of(proposal).isIncomplete()) {
             // the state machine would not publish it. After a restore of the group, the rebuild may have finished long
             // ago
             return new Detection(
@@ -599,7 +600,7 @@ final class Monitor {
     }
 
     private static boolean isAboutToBeFenced(RegisteredCluster cluster, HostPort server, ClusterView view) {
-        return cluster.roles().has(server, RoleState.Flag.UNFENCED)
+        return cluster.roles().of(server).isUnfenced()
                 && view.get(server)
                         .server()
                         .runId()

@@ -1,7 +1,6 @@
 package io.heliograph.daemon.ha.control;
 
 import io.heliograph.command.Monitoring;
-import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.detect.PromotionDetector;
@@ -16,7 +15,7 @@ import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.plan.Candidates;
-import io.heliograph.daemon.ha.topology.ErrantTransactions;
+import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.ServerNames;
@@ -478,7 +477,8 @@ final class ProbeScheduler implements ClusterController.Probes {
     private void addIfDue(Cluster cluster, Target target, boolean hasTurn, List<DueProbe> due) {
         boolean isMaster = target.address.equals(cluster.registered.master().address());
         // a replaced master may accept writes as soon as it returns
-        boolean mayBeWritable = isMaster || cluster.registered.roles().has(target.address, RoleState.Flag.UNFENCED);
+        boolean mayBeWritable =
+                isMaster || cluster.registered.roles().of(target.address).isUnfenced();
         long turn = TICK.toNanos() * turns;
         // with thousands of clusters, the replicas' interval grows like the masters'
         long stableInterval =
@@ -528,7 +528,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         } else if (target.address.equals(cluster.registered.master().address())) {
             return !target.isUnreachable();
         }
-        return cluster.registered.roles().has(target.address, RoleState.Flag.UNFENCED)
+        return cluster.registered.roles().of(target.address).isUnfenced()
                 || (cluster.awaitsPromotion() && !context.failovers().isWaiting(cluster.registered.alias()));
     }
 
@@ -806,7 +806,7 @@ final class ProbeScheduler implements ClusterController.Probes {
                 || detection.condition() != Condition.NONE
                 || Candidates.forSwitchover(
                                 cluster,
-                                ErrantTransactions.mark(cluster, view),
+                                Divergence.withErrantTransactions(cluster, view),
                                 context.now().millis())
                         .hasFaults()
                 || KnownServers.mustRemember(KnownServers.nextKnown(master, tracked.known, view), tracked.known);

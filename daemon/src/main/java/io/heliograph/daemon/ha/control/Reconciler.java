@@ -4,7 +4,7 @@ import io.heliograph.command.Command;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
@@ -263,8 +263,8 @@ final class Reconciler {
         }
     }
 
-    private static Stream<HostPort> newlyFlagged(RoleState before, RoleState next, Flag flag) {
-        return next.all(flag).stream().filter(server -> !before.has(server, flag));
+    private static Stream<HostPort> newlyMatching(RoleState before, RoleState next, Predicate<ServerState> filter) {
+        return next.all(filter).stream().filter(server -> !filter.test(before.of(server)));
     }
 
     private void logChanges(RegisteredCluster cluster, RoleState next) {
@@ -273,16 +273,16 @@ final class Reconciler {
         cluster.servers()
                 .forEach(server -> logRebuild(
                         server, before.of(server).rebuild(), next.of(server).rebuild()));
-        if (!before.members().equals(next.members())) {
+        if (!before.semiSyncSet().equals(next.semiSyncSet())) {
             context.log(
                     Level.INFO,
-                    "Semi-sync set of " + alias + " changed: " + before.members() + " -> " + next.members());
+                    "Semi-sync set of " + alias + " changed: " + before.semiSyncSet() + " -> " + next.semiSyncSet());
         }
-        newlyFlagged(before, next, Flag.ERRANT)
+        newlyMatching(before, next, ServerState::isDiverged)
                 .forEach(server -> context.log(
                         Level.WARN,
                         "Errant transactions found in " + alias + ": " + server + " has diverged from " + master));
-        newlyFlagged(before, next, Flag.NEEDS_PURGED)
+        newlyMatching(before, next, ServerState::needsPurged)
                 .forEach(server -> context.log(
                         Level.WARN,
                         "Repointing of " + server + " in " + alias + " postponed: it needs transactions that " + master

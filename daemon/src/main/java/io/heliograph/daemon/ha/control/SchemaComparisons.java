@@ -93,7 +93,7 @@ final class SchemaComparisons {
     }
 
     private void commit(RegisteredCluster cluster, HostPort server, MissingSchemas result, Consumer<Boolean> then) {
-        RoleState next = cluster.roles().withMissingSchemas(server, result);
+        RoleState next = cluster.roles().with(server, its -> its.withMissingSchemas(result));
         if (next.equals(cluster.roles())) {
             then.accept(true);
         } else {

@@ -1,6 +1,5 @@
 package io.heliograph.daemon.ha.explain;
 
-import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.fsm.RegisteredCluster;
@@ -74,8 +73,7 @@ public final class Commands {
 
     /** With {@code --force} for a replaced master, which is refused otherwise. */
     public static String publish(RegisteredCluster cluster, HostPort server) {
-        return publish(cluster.alias(), server)
-                + (cluster.roles().has(server, RoleState.Flag.REPLACED) ? " --force" : "");
+        return publish(cluster.alias(), server) + (cluster.roles().of(server).isReplaced() ? " --force" : "");
     }
 
     // ---- settings and restrictions

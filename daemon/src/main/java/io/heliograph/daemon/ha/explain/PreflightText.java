@@ -95,14 +95,6 @@ public final class PreflightText {
                 + " has purged from its binary log, and would keep its source until it has applied them";
     }
 
-    public static String unprotected(HostPort master) {
-        return "the cluster is not protected: " + master + " may have the only copy of acknowledged writes";
-    }
-
-    public static String unreachableMayHaveMore(HostPort replica) {
-        return replica + " is unreachable, and may have transactions that the other replicas lack";
-    }
-
     public static String hasMoreThanCandidate(HostPort replica, HostPort candidate, boolean isBest) {
         return replica + " has transactions that " + candidate + " lacks" + (isBest ? ", and cannot pass them on" : "");
     }

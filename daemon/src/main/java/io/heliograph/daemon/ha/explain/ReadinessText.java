@@ -120,7 +120,7 @@ public final class ReadinessText {
     }
 
     /** @param fault begins with the replica's address */
-    public static String lastResort(String fault) {
+    public static String laggingCandidate(String fault) {
         return fault + ": for lack of a better candidate, a failover would promote it, once it has caught up";
     }
 

@@ -20,7 +20,7 @@ public final class RebuildText {
     public static final String MUST_BE_STARTED =
             "is not running: start it. Unless it has crashed, no supervisor has restarted it after its clone";
     public static final String LEAVING =
-            "is leaving the semi-sync set, for which the other members must receive a marker transaction";
+            "is leaving the semi-sync set, for which the other semi-sync replicas must receive a marker transaction";
     public static final String STOPPING =
             "has not become read-only, or has not stopped its receiver; the leader's log says why";
 
@@ -110,10 +110,6 @@ public final class RebuildText {
         return (isStopped ? "is not running" : "may have data that its GTID set does not show")
                 + ", so that its errant transactions cannot be found; to erase it anyway, add --discard-errant"
                 + (isStopped ? "" : ". If it is empty, " + PROOF_OF_EMPTINESS);
-    }
-
-    public static String holdsErased(GtidSet erased) {
-        return "has errant transactions whose GTIDs another server can reuse: " + erased;
     }
 
     public static String donorIsBehind(HostPort recipient) {

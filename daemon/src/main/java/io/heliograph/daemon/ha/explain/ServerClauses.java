@@ -112,11 +112,6 @@ public final class ServerClauses {
         return "does not replicate" + (hasNoError ? ": replication has stopped" : ": " + error);
     }
 
-    public static String errantWithRemedy(GtidSet errant) {
-        return "has errant transactions: " + errant
-                + " (on MySQL, if they do not matter, you can commit empty transactions with these GTIDs on the master)";
-    }
-
     public static String wouldSkipOwnTransactions(GtidSet own) {
         return "lacks " + own.sizeText() + " of its own, which it would skip as a replica";
     }
@@ -207,11 +202,6 @@ public final class ServerClauses {
         return errant.isEmpty()
                 ? "has transactions that " + master + " lacks"
                 : "has " + errant.sizeText() + " that " + master + " lacks: " + errant;
-    }
-
-    public static String mayHaveDiverged(String accept) {
-        return "may have transactions that the master lost in a crash, and whose GTIDs it has reused. Run " + accept
-                + " after you have compared or replaced its data. If it has them";
     }
 
     /** @param force promotes another replica, which lacks these transactions */

@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 public final class TimelineText {
 
     public static final String TIMED_OUT = "timed out";
-    public static final String NO_REACHABLE_CANDIDATE = "no reachable replica can be promoted";
     public static final String NAMED_BY_OPERATOR = "named by the operator";
     public static final String RECEIVED_MOST = "it has received the most transactions";
     public static final String LOSS_UNKNOWN = "the number of lost acknowledged writes is unknown";
@@ -65,14 +64,6 @@ public final class TimelineText {
 
     public static String namedCandidateUnavailable(HostPort candidate) {
         return candidate + " is unreachable, or cannot be promoted";
-    }
-
-    public static String cannotPassOn(HostPort server, HostPort candidate) {
-        return server + " has transactions that " + candidate + " lacks, and cannot pass them on";
-    }
-
-    public static String exceedsMaxDataLoss(HostPort candidate) {
-        return "promoting " + candidate + " would exceed the maximum data loss";
     }
 
     public static String donorsLogUnknown(HostPort candidate, HostPort donor) {

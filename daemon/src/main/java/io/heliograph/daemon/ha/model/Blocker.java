@@ -112,6 +112,8 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Stri
         REPLICA_LAGGING(false),
         ERRANT_TRANSACTIONS(false),
         SUSPECTED_ERRANT_TRANSACTIONS(true),
+        /** It has missed a change of master, and has not been compared with a live master since. */
+        UNCHECKED(false),
         MISSING_SCHEMAS(false),
         EVENT_SCHEDULER_OFF(false),
         REPLICATION_TEST_FAILED(false),

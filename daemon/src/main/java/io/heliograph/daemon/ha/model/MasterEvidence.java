@@ -15,15 +15,13 @@ import java.util.Set;
  * @param downBefore replicas that were already unreachable while the master still responded
  * @param localNodes the ids of the nodes in the master's data centre that responded at its last sign of life; of all
  *     nodes, if that data centre is not declared. Empty without a maximum data loss
- * @param excluded the replicas that its readiness excluded then; a node that has restarted since does not know them
  */
 public record MasterEvidence(
         List<Position> positions,
         long aliveMillis,
         long silentMillis,
         List<HostPort> downBefore,
-        Set<String> localNodes,
-        List<HostPort> excluded) {
+        Set<String> localNodes) {
 
     /**
      * @param ageMillis when the probe was sent: the master had at least {@code gtids} from then on, and no more before
@@ -39,7 +37,6 @@ public record MasterEvidence(
                 aliveMillis + millis,
                 silentMillis + millis,
                 downBefore,
-                localNodes,
-                excluded);
+                localNodes);
     }
 }

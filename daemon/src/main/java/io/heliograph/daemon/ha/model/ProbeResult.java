@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param note the replication lag, or the probe's or replication's error; for display
  * @param server the status that it reported; {@link ServerStatus#UNKNOWN} unless it is reachable
  * @param history the times of its earlier role changes
- * @param errant its errant transactions; empty unless set by {@code ErrantTransactions}
+ * @param errant its errant transactions; empty unless set by {@code Divergence}
  */
 public record ProbeResult(
         State state,

@@ -71,11 +71,6 @@ public record ServerHistory(
             false,
             0);
 
-    /** Whether this replica may have been receiving when that master was last seen writable. */
-    public boolean hasReplicatedUntilEndOf(ServerHistory master) {
-        return receivedMillis <= master.aliveMillis + ClusterView.FRESH.toMillis();
-    }
-
     /** Whether this replica has lost its source, even if its receiver has not timed out yet. */
     public boolean isSourceSilent() {
         return silenceMillis >= SILENT_AFTER_MILLIS;

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 /** What the leader does next. The actions of one round run in parallel. */
 public sealed interface Action {
 
+    /** The actions of a round that only asks for another one. */
+    List<Action> POLL = List.of(new Poll());
+
     record Run(HostPort server, Operation<?> operation) implements Action {}
 
     /**

@@ -2,13 +2,17 @@ package io.heliograph.daemon.ha.plan;
 
 import io.heliograph.command.MissingSchemas;
 import io.heliograph.command.Placement;
+import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState;
+import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Prerequisite;
 import io.heliograph.daemon.db.Prerequisite.Use;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.DivergenceText;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.explain.SchemaText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
@@ -17,7 +21,7 @@ import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.topology.ErrantTransactions;
+import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.Prerequisites;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.RegisteredCluster;
@@ -37,8 +41,8 @@ import java.util.stream.Stream;
  * failover all ask this class; {@link Ranking} orders the candidates.
  *
  * <p>A replica can have <em>faults</em>, which its status shows, and <em>restrictions</em>, which come from the
- * cluster's settings. Both are blockers, unless the operator's request overrides them. What blockers remain decides its
- * {@link Standing}.
+ * cluster's settings. Both are blockers, unless the operator's request overrides them. A replica without a blocker is a
+ * candidate. One that has only restrictions can be a donor.
  */
 public final class Candidates {
 
@@ -56,27 +60,12 @@ public final class Candidates {
             Kind.MISSING_PRIVILEGES,
             Kind.INVALID_CANDIDATE);
 
-    /** The blockers that only a comparison with a live master shows. */
-    private static final Set<Kind> ONLY_WHILE_MASTER_LIVES =
-            EnumSet.of(Kind.REPLICA_LAGGING, Kind.SUSPECTED_ERRANT_TRANSACTIONS);
-
-    /** What a replica may do in a reparent. */
-    public enum Standing {
-        /** It may be promoted. */
-        CANDIDATE,
-        /** It may not be promoted, but a candidate may fetch transactions from it. */
-        DONOR,
-        EXCLUDED
-    }
-
     /** Why a candidate is promoted only if no other one can be; the most serious first. */
     public enum Drawback {
         /** The operator has overridden that blocker. */
         MAINTENANCE,
         /** The operator has overridden that blocker. */
-        DUPLICATE_SERVER_ID,
-        /** See {@link Observations#excluded}. */
-        EXCLUDED_BY_READINESS
+        DUPLICATE_SERVER_ID
     }
 
     /**
@@ -87,15 +76,6 @@ public final class Candidates {
      * @param condition its fault as a replica; {@link Condition#NONE} if it is healthy, or its state is intentional
      */
     public record Candidate(HostPort server, List<Blocker> blockers, Condition condition) {
-
-        public Standing standing() {
-            if (blockers.isEmpty()) {
-                return Standing.CANDIDATE;
-            }
-            return blockers.stream().map(Blocker::kind).allMatch(DONOR_BLOCKERS::contains)
-                    ? Standing.DONOR
-                    : Standing.EXCLUDED;
-        }
 
         public boolean isEligible() {
             return blockers.isEmpty();
@@ -137,17 +117,12 @@ public final class Candidates {
      * What a node has learned before an automatic failover, and no status shows.
      *
      * @param missingPrivileges by server; no entry if none are missing, or that is unknown
-     * @param excluded the replicas that readiness excluded when the master last responded. Replication lag and stopped
-     *     threads are no longer faults once the master is dead
      * @param replicationLoginProblem why a new master would refuse this node's replication login; empty if it would
      *     not, or that is unknown
      */
-    public record Observations(
-            Map<HostPort, MissingPrivileges> missingPrivileges,
-            Set<HostPort> excluded,
-            String replicationLoginProblem) {
+    public record Observations(Map<HostPort, MissingPrivileges> missingPrivileges, String replicationLoginProblem) {
 
-        public static final Observations NONE = new Observations(Map.of(), Set.of(), "");
+        public static final Observations NONE = new Observations(Map.of(), "");
 
         public MissingPrivileges missingOn(HostPort server) {
             return missingPrivileges.getOrDefault(server, MissingPrivileges.NONE);
@@ -163,6 +138,7 @@ public final class Candidates {
     private final RegisteredCluster cluster;
     private final ClusterView view;
     private final Prerequisites prerequisites;
+    private final Divergence divergence;
     private final Request request;
     private final Observations observations;
     private final long millis;
@@ -172,60 +148,21 @@ public final class Candidates {
 
     private final Map<HostPort, Candidate> replicas = new LinkedHashMap<>();
 
-    private final List<Candidate> lastResorts = new ArrayList<>();
-
     private Candidates(
-            RegisteredCluster cluster,
-            ClusterView view,
-            Request request,
-            Observations observations,
-            boolean isMasterReplaced,
-            long millis) {
+            RegisteredCluster cluster, ClusterView view, Request request, Observations observations, long millis) {
+
         this.cluster = cluster;
         this.view = view;
         this.prerequisites = new Prerequisites(cluster, view);
+        this.divergence = Divergence.of(cluster, view);
         this.request = request;
         this.observations = observations;
         this.millis = millis;
         this.master = cluster.master().address();
-        this.masterProbe = isMasterReplaced ? ProbeResult.NOT_PROBED : view.get(master);
+        this.masterProbe = request.isFailover() ? ProbeResult.NOT_PROBED : view.get(master);
         replicasOf(cluster)
                 .filter(server -> !view.isSecondAddress(server))
                 .forEach(server -> replicas.put(server, evaluate(server)));
-    }
-
-    /** Without another candidate, a failover would promote such a replica, and readiness must say so. */
-    private void admitLastResorts(Predicate<HostPort> isWithinLossLimit) {
-        if (eligible().stream().anyMatch(isWithinLossLimit)) {
-            return;
-        }
-        for (Candidate each : all()) {
-            // once the master is dead, every receiver is trying to connect
-            boolean isStarted = view.get(each.server()).server().isReplicating();
-            if (!each.isEligible()
-                    && each.blockers().stream()
-                            .map(Blocker::kind)
-                            .allMatch(kind -> ONLY_WHILE_MASTER_LIVES.contains(kind)
-                                    || (isStarted && kind == Kind.REPLICATION_STOPPED))) {
-                lastResorts.add(each);
-                replicas.put(each.server(), new Candidate(each.server(), List.of(), each.condition()));
-            }
-        }
-    }
-
-    /**
-     * If readiness had no candidate while the master was alive, its death does not make one of a replica that is still
-     * stopped.
-     */
-    private void keepStoppedReplicasExcluded() {
-        boolean hadNoCandidate = all().stream()
-                .allMatch(each -> observations.excluded().contains(each.server()) || each.standing() == Standing.DONOR);
-        for (HostPort server : hadNoCandidate ? eligible() : List.<HostPort>of()) {
-            if (!view.get(server).server().isReplicating()) {
-                Blocker stopped = new Blocker(Kind.REPLICATION_STOPPED, ServerClauses.NOT_REPLICATING);
-                replicas.put(server, new Candidate(server, List.of(stopped), Condition.REPLICATION_STOPPED));
-            }
-        }
     }
 
     /**
@@ -239,43 +176,17 @@ public final class Candidates {
     }
 
     /**
-     * The candidates of an automatic failover, if the master died now. See {@link #forSwitchover} for the parameters.
-     */
-    public static Candidates forReadiness(
-            RegisteredCluster cluster, ClusterView view, Observations observations, long millis) {
-        return forReadiness(cluster, view, observations, server -> true, millis);
-    }
-
-    /**
-     * @param isWithinLossLimit whether a replica has received enough; one that has not is no better than a last resort
-     */
-    public static Candidates forReadiness(
-            RegisteredCluster cluster,
-            ClusterView view,
-            Observations observations,
-            Predicate<HostPort> isWithinLossLimit,
-            long millis) {
-        Candidates candidates = new Candidates(cluster, view, Request.AUTOMATIC, observations, false, millis);
-        if (candidates.masterProbe.writable()) {
-            candidates.admitLastResorts(isWithinLossLimit);
-        } else {
-            candidates.keepStoppedReplicasExcluded();
-        }
-        return candidates;
-    }
-
-    /**
      * The candidates of a reparent that is requested or running. Those of a failover need not be connected to the
      * master.
      */
     public static Candidates forRequest(
             RegisteredCluster cluster, ClusterView view, Request request, Observations observations, long millis) {
-        return new Candidates(cluster, view, request, observations, request.isFailover(), millis);
+        return new Candidates(cluster, view, request, observations, millis);
     }
 
     // ---- results
 
-    /** One for each monitored server other than the master and the aliases, in the cluster's order. */
+    /** One for each monitored server other than the master and the second addresses, in the cluster's order. */
     public List<Candidate> all() {
         return List.copyOf(replicas.values());
     }
@@ -289,33 +200,26 @@ public final class Candidates {
         return matching(Candidate::isEligible);
     }
 
-    /**
-     * For readiness, the replicas that are {@link #eligible} only because no other one is, each with the blockers that
-     * it would have.
-     */
-    public List<Candidate> lastResorts() {
-        return List.copyOf(lastResorts);
-    }
-
     public List<HostPort> donors() {
-        return matching(each -> each.standing() == Standing.DONOR);
-    }
-
-    /** The result for {@link Observations#excluded}. A server that has not been probed is not among them. */
-    public Set<HostPort> excluded() {
-        return Set.copyOf(matching(each -> each.standing() == Standing.EXCLUDED
-                && view.get(each.server()).state() != ProbeResult.State.NOT_PROBED));
-    }
-
-    /** The reachable replicas that can have transactions of the master, even if they are excluded. */
-    public List<HostPort> belowMaster() {
-        return matching(each ->
-                view.isReachable(each.server()) && !each.has(Kind.WRONG_SOURCE) && !each.has(Kind.OUT_OF_SERVICE));
+        return matching(each -> !each.isEligible() && canPassOn(each.server()));
     }
 
     /** Whether a server is a candidate or a donor. */
     public boolean canPassOn(HostPort server) {
-        return get(server).filter(each -> each.standing() != Standing.EXCLUDED).isPresent();
+        // a failover starts the applier of a stopped replica if it needs that relay log
+        return get(server)
+                .filter(each -> each.blockers().stream()
+                        .map(Blocker::kind)
+                        .allMatch(kind -> DONOR_BLOCKERS.contains(kind)
+                                || (kind == Kind.REPLICATION_STOPPED && request.isFailover())))
+                .isPresent();
+    }
+
+    /** Whether a replica could be promoted if the request did not name another one. */
+    boolean isOnlyPassedOverByName(HostPort server) {
+        return get(server)
+                .filter(each -> each.blockers().size() == 1 && each.has(Kind.INVALID_CANDIDATE))
+                .isPresent();
     }
 
     /**
@@ -364,8 +268,6 @@ public final class Candidates {
             case MAINTENANCE -> cluster.isInMaintenance(server, millis);
             case DUPLICATE_SERVER_ID -> prerequisites.of(server).stream()
                     .anyMatch(each -> each.row() == Prerequisite.UNIQUE_IDENTITY);
-            case EXCLUDED_BY_READINESS -> !masterProbe.writable()
-                    && observations.excluded().contains(server);
         };
     }
 
@@ -422,7 +324,7 @@ public final class Candidates {
 
     private Candidate evaluate(HostPort server) {
         String outOfService = RebuildText.outOfService(cluster.roles(), server);
-        if (Replicas.isOutOfServiceNonMember(cluster, server)) {
+        if (Replicas.isWithdrawn(cluster, server)) {
             return new Candidate(server, List.of(new Blocker(Kind.OUT_OF_SERVICE, outOfService)), Condition.NONE);
         }
         List<Fault> faults = faults(server);
@@ -453,7 +355,7 @@ public final class Candidates {
 
     private boolean isOverridden(Kind blocker, HostPort server) {
         return switch (blocker) {
-            case NO_PROMOTE, MISSING_SCHEMAS, ERRANT_TRANSACTIONS, UNMET_PREREQUISITE -> isForcedTo(server);
+            case NO_PROMOTE, MISSING_SCHEMAS, ERRANT_TRANSACTIONS, UNCHECKED, UNMET_PREREQUISITE -> isForcedTo(server);
             case REPLICATION_SETTINGS -> isForcedTo(server)
                     && view.get(server).server().replicationBlockers().isEmpty();
             case WRONG_SOURCE, DUPLICATE_SERVER_ID -> request.isForced();
@@ -510,20 +412,22 @@ public final class Candidates {
         prerequisites
                 .twinOf(server)
                 .ifPresent(twin -> faults.add(new Fault(twin.kind(), twin.clause(), Condition.UNMET_PREREQUISITE)));
-        if (status.executed().isUnrelatedTo(masterProbe.server().executed())) {
+        if (status.executed()
+                .isUnrelatedTo((view.get(master).writable() ? view.get(master) : masterProbe)
+                        .server()
+                        .executed())) {
             faults.add(new Fault(Kind.UNRELATED_DATA, ServerClauses.UNRELATED_DATA, Condition.ERRANT_TRANSACTIONS));
         }
-        int firstConsequence = faults.size();
+        // divergence is the likely cause of a replication error, but a pending comparison must not hide one
+        Optional<Fault> verdict = verdictFault(server);
+        verdict.filter(fault -> fault.condition() != Condition.NONE).ifPresent(faults::add);
         replicationFault(server).ifPresent(faults::add);
         settingsFault(kindOfSettings(status), status.replicationBlockers()).ifPresent(faults::add);
-        // list errant transactions before a replication error of which they are the likely cause
-        boolean isCause = (!probe.errant().isEmpty() && !probe.receiving() && probe.isConnected())
-                || cluster.roles().has(server, RoleState.Flag.MAY_HAVE_DIVERGED);
-        errantFault(server).ifPresent(fault -> faults.add(isCause ? firstConsequence : faults.size(), fault));
+        verdict.filter(fault -> fault.condition() == Condition.NONE).ifPresent(faults::add);
         settingsFault(Kind.REPLICATION_SETTINGS, status.promotionBlockers()).ifPresent(faults::add);
-        // report lag and suspected errant transactions only without another fault, from which they usually follow
+        // report lag only without another fault, from which it usually follows
         if (masterProbe.writable() && faults.isEmpty()) {
-            lagFault(status).or(() -> suspectedErrantFault(server)).ifPresent(faults::add);
+            lagFault(status).ifPresent(faults::add);
         }
         return faults;
     }
@@ -577,10 +481,12 @@ public final class Candidates {
                     ServerClauses.wrongSource(master, probe.source() == null || isSourceUnknown, probe.source()),
                     isIntentional ? Condition.NONE : Condition.REPLICATION_STOPPED));
         }
-        // with a dead master, a stopped replica can still apply its relay log
+        // the operator may promote a stopped replica of a dead master, but an automatic failover does not
         boolean hasStopped =
                 !probe.server().sources().isEmpty() && !probe.server().isReplicating();
-        if ((masterProbe.isReachable() && hasStopped) || (masterProbe.writable() && !probe.receiving())) {
+        if ((masterProbe.isReachable() && hasStopped)
+                || (request.isAutomatic() && !isMeantToReplicate(server))
+                || (masterProbe.writable() && !probe.receiving())) {
             return Optional.of(new Fault(
                     Kind.REPLICATION_STOPPED,
                     ServerClauses.replicationStopped(probe.note().isEmpty(), probe.note()),
@@ -608,46 +514,73 @@ public final class Candidates {
                         || (cluster.isDemoting() && isRestricted(source))); // a donor
     }
 
+    /** Whether only the leader, or the loss of its source, has stopped a replica's threads. */
+    private boolean isMeantToReplicate(HostPort server) {
+        ProbeResult probe = view.get(server);
+        ServerState recorded = cluster.roles().of(server);
+        Reparent running = cluster.isDemoting() ? cluster.reparentOrNull() : null;
+        // a running failover also starts appliers that the operator had stopped, and records those first
+        boolean isMeantToApply = recorded.startsApplier()
+                ? running == null || running.baseline().runningAppliers().contains(server)
+                : Replicas.isApplierRunning(probe);
+        return isMeantToApply
+                && (recorded.startsReceiver()
+                        || probe.server().sources().stream()
+                                .anyMatch(source -> source.isStarted() || source.hasEndedWithError()));
+    }
+
     private boolean isRestricted(HostPort server) {
         return !restrictionsOfServer(server).isEmpty()
                 || !restrictionsOfRequest(server).isEmpty();
     }
 
-    private Optional<Fault> errantFault(HostPort server) {
+    /** Empty for a consistent server. */
+    private Optional<Fault> verdictFault(HostPort server) {
+        ServerState recorded = cluster.roles().of(server);
+        if (!(divergence.verdictOf(server) instanceof Verdict.Diverged diverged)) {
+            return recorded.isUnchecked()
+                    ? Optional.of(new Fault(Kind.UNCHECKED, DivergenceText.UNCHECKED, Condition.NONE))
+                    : Optional.empty();
+        }
+        Divergence.Difference difference = divergence.differenceOf(server);
+        // without a record, an entry of MariaDB's history can also be older than a backup that the master came from
+        boolean isUncertain = !recorded.isDiverged()
+                && !divergence.hasRecordedId(server)
+                && !difference.errant().isEmpty()
+                && view.get(server)
+                        .server()
+                        .retrieved()
+                        .intersection(difference.errant())
+                        .isEmpty();
+        return Optional.of(
+                isUncertain
+                        ? new Fault(
+                                Kind.SUSPECTED_ERRANT_TRANSACTIONS,
+                                ServerClauses.suspectedErrant(difference.errant()),
+                                Condition.ERRANT_TRANSACTIONS)
+                        : new Fault(
+                                Kind.ERRANT_TRANSACTIONS,
+                                describe(server, diverged, difference),
+                                Condition.ERRANT_TRANSACTIONS));
+    }
+
+    private String describe(HostPort server, Verdict.Diverged verdict, Divergence.Difference difference) {
         ProbeResult probe = view.get(server);
-        if (!probe.errant().isEmpty()) {
-            return Optional.of(new Fault(
-                    Kind.ERRANT_TRANSACTIONS,
-                    ServerClauses.errantWithRemedy(probe.errant()),
-                    Condition.ERRANT_TRANSACTIONS));
+        String accept = Commands.acceptServer(cluster.alias(), server);
+        GtidSet errant = divergence.hasLiveMaster() ? difference.errant() : probe.errant();
+        GtidSet skipped = difference.skipped();
+        if (!errant.isEmpty()) {
+            return probe.source() != null && probe.server().everOriginated().contains(errant)
+                    ? DivergenceText.errantWithRemedy(errant)
+                    : ServerClauses.diverged(master, errant);
+        } else if (!skipped.isEmpty()) {
+            return probe.source() == null
+                    ? ServerClauses.wouldSkipOwnTransactions(skipped)
+                    : ServerClauses.skippedOwnTransactions(skipped.size(), skipped);
         }
-        GtidSet erased = ErrantTransactions.ambiguousOn(cluster.roles(), server, probe.server());
-        if (!erased.isEmpty()) {
-            return Optional.of(new Fault(
-                    Kind.ERRANT_TRANSACTIONS, RebuildText.holdsErased(erased), Condition.ERRANT_TRANSACTIONS));
-        }
-        GtidSet missing = ErrantTransactions.missingOnMaster(cluster, server, view);
-        boolean mayHaveDiverged = cluster.roles().has(server, RoleState.Flag.MAY_HAVE_DIVERGED);
-        boolean isFlagged = probe.source() != null && cluster.roles().has(server, RoleState.Flag.ERRANT);
-        if (!missing.isEmpty() || (isFlagged && !mayHaveDiverged)) {
-            // Diagnosis.divergence reports a server that is only flagged
-            Condition condition =
-                    missing.isEmpty() && view.get(master).writable() ? Condition.NONE : Condition.ERRANT_TRANSACTIONS;
-            return Optional.of(new Fault(Kind.ERRANT_TRANSACTIONS, ServerClauses.diverged(master, missing), condition));
-        }
-        if (mayHaveDiverged) {
-            return Optional.of(new Fault(
-                    Kind.ERRANT_TRANSACTIONS,
-                    ServerClauses.mayHaveDiverged(Commands.acceptServer(cluster.alias(), server)),
-                    Condition.ERRANT_TRANSACTIONS));
-        }
-        GtidSet skipped = ErrantTransactions.skipped(cluster, probe, view);
-        return skipped.isEmpty()
-                ? Optional.empty()
-                : Optional.of(new Fault(
-                        Kind.ERRANT_TRANSACTIONS,
-                        ServerClauses.skippedOwnTransactions(skipped.size(), skipped),
-                        Condition.ERRANT_TRANSACTIONS));
+        return difference.suspect().isEmpty()
+                ? DivergenceText.recorded(verdict.cause(), accept)
+                : DivergenceText.hasSuspectGtids(difference.suspect(), accept);
     }
 
     private static Optional<Fault> lagFault(ServerStatus status) {
@@ -662,16 +595,6 @@ public final class Candidates {
                 Kind.REPLICA_LAGGING,
                 ServerClauses.lagging(status.lagSeconds(), cause),
                 status.lagSeconds() > LAG_WARNING_SECONDS ? Condition.REPLICA_LAGGING : Condition.NONE));
-    }
-
-    private Optional<Fault> suspectedErrantFault(HostPort server) {
-        GtidSet suspected = ErrantTransactions.suspected(server, cluster, view);
-        return suspected.isEmpty()
-                ? Optional.empty()
-                : Optional.of(new Fault(
-                        Kind.SUSPECTED_ERRANT_TRANSACTIONS,
-                        ServerClauses.suspectedErrant(suspected),
-                        Condition.ERRANT_TRANSACTIONS));
     }
 
     /** Whether {@code --same-dc-only} keeps an automatic failover from promoting this server. */

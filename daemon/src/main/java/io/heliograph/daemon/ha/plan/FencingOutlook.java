@@ -4,7 +4,6 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Hook;
-import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -12,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What would stop a master that is cut off. It is the part of the readiness that blocks nothing.
@@ -30,18 +28,15 @@ public record FencingOutlook(Set<Hook> hooks, Duration hookTimeout, List<String>
     }
 
     /**
-     * See {@link Readiness.Ready#worstCaseLossMillis}. It holds if only the master fails, and each hook succeeds in its
+     * What would stop an asynchronous master. The bound holds if only the master fails, and each hook succeeds in its
      * first run.
      *
      * @param unseenMillis for how long the master has been unreachable already
      */
-    @Nullable
-    public Long worstCaseLossMillis(RegisteredCluster cluster, ClusterView view, long unseenMillis) {
+    public Situation.Fence fence(RegisteredCluster cluster, ClusterView view, long unseenMillis) {
         FailoverPolicy policy = cluster.policy();
-        if (policy.maxDataLossMillis() == 0) {
-            return 0L;
-        } else if (!hasHook()) {
-            return null;
+        if (!hasHook()) {
+            return new Situation.Unfenced();
         }
         int netTimeout = view.results()
                 .filter(each -> each.source() != null)
@@ -51,11 +46,11 @@ public record FencingOutlook(Set<Hook> hooks, Duration hookTimeout, List<String>
         long detectionMillis = Math.max(
                 netTimeout * 1000L + policy.timing().delayMillis(),
                 policy.timing().effectiveStallTimeoutMillis());
-        return REACTION_TIME
+        return new Situation.ByHook(REACTION_TIME
                 .plusSeconds((unseenMillis + 999) / 1000)
                 .plusMillis(policy.maxDataLossMillis() + detectionMillis)
                 .plus(hookTimeout.multipliedBy(hooks.contains(Hook.PRE_FAILOVER) ? 2 : 1))
-                .toMillis();
+                .toMillis());
     }
 
     public List<String> warnings(RegisteredCluster cluster) {

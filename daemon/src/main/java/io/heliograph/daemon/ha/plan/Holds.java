@@ -1,7 +1,6 @@
 package io.heliograph.daemon.ha.plan;
 
 import io.heliograph.command.FailoverRestrictions;
-import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ReadinessText;
@@ -38,12 +37,7 @@ public final class Holds {
         HostPort master = cluster.master().address();
         FailoverRestrictions restrictions = cluster.restrictions();
         List<Blocker> blockers = new ArrayList<>();
-        Reparent running = cluster.isDemoting() ? cluster.reparentOrNull() : null;
-        boolean reliesOnAcks = cluster.policy().isLossless()
-                || (running != null && running.semiSync().requiredAcks() > 0);
-        if (reliesOnAcks && !cluster.roles().isProtected()) {
-            blockers.add(unprotected(cluster, Commands.forceFailover(cluster.alias(), null)));
-        }
+
         if (cluster.isInMaintenance(master, millis)) {
             blockers.add(new Blocker(
                     Blocker.Kind.MAINTENANCE,
@@ -61,6 +55,7 @@ public final class Holds {
         return blockers;
     }
 
+    /** @param command overrides the blocker; may be empty */
     public static Blocker unprotected(RegisteredCluster cluster, String command) {
         HostPort master = cluster.master().address();
         return new Blocker(

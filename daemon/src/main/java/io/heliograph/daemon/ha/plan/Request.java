@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public record Request(
         @Nullable HostPort candidate, Reparent.Kind kind, Set<Kind> ignored, boolean skipsHooks, String reason) {
 
-    static final Request AUTOMATIC = new Request(null, Reparent.Kind.AUTOMATIC_FAILOVER, Set.of(), false, "");
+    public static final Request AUTOMATIC = new Request(null, Reparent.Kind.AUTOMATIC_FAILOVER, Set.of(), false, "");
 
     /**
      * The request that began a reparent which is still demoting. The log does not keep the blockers that a switchover

@@ -2,7 +2,8 @@ package io.heliograph.daemon.ha.rebuild;
 
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.ServerState;
+import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
@@ -24,18 +25,18 @@ public final class AutoRebuild {
     private AutoRebuild() {}
 
     /**
-     * Keeps {@link Flag#NO_ACKNOWLEDGED_LOSS} true for a reachable server. Up to its fence, the replaced process must
+     * Continues the proof of {@link NoLossProof} for a reachable server. Up to its fence, the replaced process must
      * still wait for ACKs, and a later process must have written nothing. From then on, its GTID set must not grow.
      */
     public static RoleState observe(RegisteredCluster cluster, RoleState state, HostPort server, ServerStatus status) {
 
-        RoleState.Server recorded = state.of(server);
+        ServerState recorded = state.of(server);
         RoleState disqualified = withoutEvidence(state, server);
-        if (!(state.has(server, Flag.REPLACED) || state.isOutOfService(server))
-                || !state.has(server, Flag.NO_ACKNOWLEDGED_LOSS)) {
+        if (!(state.of(server).isReplaced() || state.isOutOfService(server))
+                || !state.of(server).hasNoAcknowledgedLoss()) {
             return disqualified;
-        } else if (!recorded.fencedGtids().isEmpty()) {
-            return GtidSet.parse(recorded.fencedGtids()).contains(status.everOriginated()) ? state : disqualified;
+        } else if (recorded.noLossProof() instanceof NoLossProof.Proven proven) {
+            return GtidSet.parse(proven.fencedGtids()).contains(status.everOriginated()) ? state : disqualified;
         }
         boolean isReplacedProcess = recorded.runId().equals(status.runId());
         boolean awaitsAcks = isReplacedProcess
@@ -44,26 +45,30 @@ public final class AutoRebuild {
         if (status.isWritable() && !isReplacedProcess) {
             return status.mayHaveWrittenSinceStart() ? disqualified : state;
         } else if (status.isWritable()) {
-            return awaitsAcks ? state.with(server, Flag.SEEN_AWAITING_ACKS) : disqualified;
+            return awaitsAcks ? state.with(server, its -> its.with(new NoLossProof.UntilFenced(true))) : disqualified;
         }
         // it is enough that the process was seen awaiting ACKs earlier, because a fence turns semi-sync off
-        boolean isUntouched = !status.mayHaveWrittenSinceStart()
-                || (isReplacedProcess && (awaitsAcks || state.has(server, Flag.SEEN_AWAITING_ACKS)));
+        boolean wasSeenAwaitingAcks =
+                recorded.noLossProof() instanceof NoLossProof.UntilFenced proof && proof.wasSeenAwaitingAcks();
+        boolean isUntouched =
+                !status.mayHaveWrittenSinceStart() || (isReplacedProcess && (awaitsAcks || wasSeenAwaitingAcks));
         return isUntouched
-                ? state.withFencedGtids(server, status.allTransactions().toString())
+                ? state.with(
+                        server,
+                        its -> its.with(
+                                new NoLossProof.Proven(status.allTransactions().toString())))
                 : disqualified;
     }
 
     public static RoleState withoutEvidence(RoleState state, HostPort server) {
-        return state.without(server, Flag.NO_ACKNOWLEDGED_LOSS, Flag.SEEN_AWAITING_ACKS)
-                .withFencedGtids(server, "");
+        return state.with(server, its -> its.with(NoLossProof.UNPROVEN));
     }
 
     /** Whether the policy allows the leader to erase these errant transactions, after it has saved them. */
     static boolean covers(RegisteredCluster cluster, HostPort server, GtidSet errant) {
         RoleState roles = cluster.roles();
         String unacknowledged =
-                roles.has(server, Flag.NO_ACKNOWLEDGED_LOSS) ? roles.of(server).fencedGtids() : "";
+                roles.of(server).noLossProof() instanceof NoLossProof.Proven proven ? proven.fencedGtids() : "";
         return cluster.policy().isAutoRebuild() && GtidSet.parse(unacknowledged).contains(errant);
     }
 
@@ -74,8 +79,8 @@ public final class AutoRebuild {
      */
     static int dueAttempt(RegisteredCluster cluster, HostPort server, long millis) {
         RoleState roles = cluster.roles();
-        boolean cannotRejoin = !roles.of(server).fencedGtids().isEmpty()
-                && (roles.has(server, Flag.ERRANT) || roles.has(server, Flag.NEEDS_PURGED));
+        boolean cannotRejoin = roles.of(server).noLossProof() instanceof NoLossProof.Proven
+                && (roles.of(server).isDiverged() || roles.of(server).needsPurged());
         if (!cluster.policy().isAutoRebuild()) {
             return 0;
         } else if (hasNoUnfinishedRebuild(roles, server)) {
@@ -87,7 +92,7 @@ public final class AutoRebuild {
                 && last.plan().automaticAttempt() < MAX_ATTEMPTS
                 // the previous leader's clock may have been ahead
                 && Math.abs(millis - last.lastStep().time()) >= RETRY_DELAY.toMillis();
-        return mayRetry && (cannotRejoin || roles.has(server, Flag.INCOMPLETE))
+        return mayRetry && (cannotRejoin || roles.of(server).isIncomplete())
                 ? last.plan().automaticAttempt() + 1
                 : 0;
     }

@@ -4,7 +4,6 @@ import io.heliograph.command.Placement;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Rebuild.Method;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
@@ -24,7 +23,7 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates;
-import io.heliograph.daemon.ha.topology.ErrantTransactions;
+import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.Prerequisites;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
@@ -155,7 +154,7 @@ public final class RebuildCheck {
     public GtidSet errant() {
         ServerStatus status = recipient.server();
         ServerStatus source = view.get(master).server();
-        GtidSet unique = status.uniqueComparedTo(source, roles.has(server, Flag.REPLACED));
+        GtidSet unique = status.uniqueComparedTo(source, roles.of(server).isReplaced());
         for (HostPort other : view.reachable()) {
             // a MariaDB master that was restored from a backup need not list earlier masters, but a healthy replica
             // does
@@ -164,7 +163,7 @@ public final class RebuildCheck {
             unique = isWitness ? unique.subtract(view.get(other).server().history()) : unique;
         }
         return (recipient.isConnected() ? unique.subtract(unique.of(source.id())) : unique)
-                .union(ErrantTransactions.ambiguousOn(roles, server, status))
+                .union(Divergence.suspectOn(roles.of(server), status))
                 .union(writtenSinceErasure());
     }
 
@@ -174,7 +173,7 @@ public final class RebuildCheck {
      */
     GtidSet writtenSinceErasure() {
         ServerStatus status = recipient.server();
-        boolean wasErased = roles.has(server, Flag.INCOMPLETE)
+        boolean wasErased = roles.of(server).isIncomplete()
                 && status.originated().contains(status.executed())
                 && facts(server)
                         .filter(each -> each.lastClone().state() == CopyFacts.LastClone.State.FAILED)
@@ -233,7 +232,7 @@ public final class RebuildCheck {
         ServerStatus source = view.get(master).server();
         if (recipient.server().executed().isUnrelatedTo(source.executed())) {
             return blocker(Kind.UNRELATED_DATA, server, RebuildText.UNRELATED);
-        } else if (roles.has(server, Flag.INCOMPLETE)) {
+        } else if (roles.of(server).isIncomplete()) {
             return Optional.empty();
         } else if (Replicas.hasChangedIdentity(cluster, server, Map.of(server, recipient.server(), master, source))) {
             return Optional.of(new Blocker(
@@ -275,8 +274,9 @@ public final class RebuildCheck {
     private Optional<Blocker> checkErrant() {
         boolean hasUnlistedData =
                 recipient.isReachable() && recipient.server().executed().isEmpty() && !isEmpty(server);
-        boolean isUnknown = ((isStopped() || hasUnlistedData) && !roles.has(server, Flag.INCOMPLETE))
-                || roles.has(server, Flag.MAY_HAVE_DIVERGED);
+        boolean isUnknown =
+                ((isStopped() || hasUnlistedData) && !roles.of(server).isIncomplete())
+                        || (roles.of(server).verdict().hasUnknownData() && !isEmpty(server));
         if (options.discardsErrant()) {
             return Optional.empty();
         } else if (isUnknown) {
@@ -352,7 +352,7 @@ public final class RebuildCheck {
                     : Optional.of(new Blocker(Kind.MISSING_HOOK, RebuildText.NO_REBUILD_HOOK));
         }
         // a clone restarts with its donor's replication running, and a failover would not know of its ACKs
-        return roles.has(server, Flag.STARTS_WITH_ACKS)
+        return roles.of(server).startsWithAcks()
                 ? blocker(Kind.REPLICATION_SETTINGS, server, RebuildText.STARTS_WITH_ACKS)
                 : checkClone(server, CopyFacts::missingAsRecipient);
     }

@@ -2,7 +2,7 @@ package io.heliograph.daemon.ha.rebuild;
 
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.CopyResult;
 import io.heliograph.daemon.db.Outcome;
@@ -82,14 +82,14 @@ public final class RebuildMemory {
     /** When this node last saw something happen to each server that makes earlier facts obsolete. */
     private final Map<HostPort, Moment> changedAt = new HashMap<>();
 
-    /** The servers whose {@link RoleState.Flag#STOP_CLONE} this node has carried out. */
+    /** The servers whose {@link ServerState#hasAbandonedClone} this node has carried out. */
     private final Set<HostPort> stoppedClones = new HashSet<>();
 
     // ---- inputs
 
     /** Forgets what no rebuild waits for any more. Call whenever the log or the leadership has changed. */
     public void retain(RoleState roles, Predicate<RebuildJob> isWanted) {
-        stoppedClones.retainAll(roles.all(Flag.STOP_CLONE));
+        stoppedClones.retainAll(roles.all(ServerState::hasAbandonedClone));
         work.keySet().retainAll(roles.rebuilding());
         for (Work each : work.values()) {
             if (each.job != null && !isWanted.test(each.job)) {

@@ -4,8 +4,12 @@ import io.heliograph.command.MissingSchemas;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Rebuild.Phase;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.ServerState;
+import io.heliograph.command.ServerState.Completeness;
+import io.heliograph.command.ServerState.NoLossProof;
+import io.heliograph.command.ServerState.Replacement;
 import io.heliograph.command.Step;
+import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.CopyFacts.LastClone;
 import io.heliograph.daemon.db.CopyResult;
@@ -33,6 +37,7 @@ import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.Holds;
 import io.heliograph.daemon.ha.plan.Leader;
+import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.Prerequisites;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
@@ -53,7 +58,7 @@ import java.util.stream.Stream;
  * a reparent, while a running job continues.
  *
  * <p>The server is erased only by a job that has an {@link Rebuild.Erasure}. The log entry that grants one also marks
- * the server as {@link Flag#INCOMPLETE}. Whenever it is in doubt whether that job has run, the rebuild returns to
+ * the server as incomplete. Whenever it is in doubt whether that job has run, the rebuild returns to
  * {@link Phase#SAVING}, and checks everything again.
  */
 public final class Rebuilding {
@@ -83,8 +88,6 @@ public final class Rebuilding {
             Kind.NO_DONOR,
             Kind.SPLIT_BRAIN,
             Kind.SERVER_IN_USE);
-
-    private static final List<Action> POLL = List.of(new Action.Poll());
 
     private final RegisteredCluster cluster;
     private final RoleState state;
@@ -134,11 +137,11 @@ public final class Rebuilding {
             return Action.run(server, new Operation.StopReceiver(false));
         }
         boolean isRunning = state.runningRebuild(server).isPresent();
-        boolean canStopClone = state.has(server, Flag.STOP_CLONE) && (recipient.isReachable() || isStopped());
+        boolean canStopClone = state.of(server).hasAbandonedClone() && (recipient.isReachable() || isStopped());
         if (!canStopClone && (cluster.isReparenting() || !(isRunning || isAutomaticDue()))) {
             return List.of();
         } else if (view.basis() != ClusterView.Basis.LOCKED_READS) {
-            return POLL;
+            return Action.POLL;
         }
         List<Action> actions = canStopClone ? stopClone() : isRunning ? advance(isAttached) : beginAutomatic();
         return Stream.concat(reads.stream(), actions.stream()).toList();
@@ -164,7 +167,7 @@ public final class Rebuilding {
 
     private List<Action> stopClone() {
         return isStopped() || memory.hasStoppedClone(server)
-                ? commit(state.without(server, Flag.STOP_CLONE))
+                ? commit(state.with(server, its -> its.with(Completeness.INCOMPLETE)))
                 : Action.run(server, new Operation.StopClone());
     }
 
@@ -175,7 +178,9 @@ public final class Rebuilding {
                 && leader.hooks().contains(Hook.PRE_REBUILD)
                 && hold().isEmpty()
                 && view.get(master).writable()
-                && (recipient.isReachable() ? !recipient.writable() : isStopped() && state.has(server, Flag.INCOMPLETE))
+                && (recipient.isReachable()
+                        ? !recipient.writable()
+                        : isStopped() && state.of(server).isIncomplete())
                 && view.reachable().stream()
                         .anyMatch(Candidates.forSwitchover(cluster, view, now.millis())::canBeCopied);
     }
@@ -183,7 +188,7 @@ public final class Rebuilding {
     /** It begins despite a lasting blocker, such as a missing plugin, so that its failure names the cause. */
     private List<Action> beginAutomatic() {
         if (!inspectAll()) {
-            return POLL;
+            return Action.POLL;
         }
         RebuildCheck check = check(new RebuildCheck.Options(
                 null, null, false, List.of(), AutoRebuild.dueAttempt(cluster, server, now.millis())));
@@ -209,7 +214,7 @@ public final class Rebuilding {
 
     private List<Action> prepare() {
         if (!inspectAll()) {
-            return POLL;
+            return Action.POLL;
         }
         RebuildCheck check = checkAgain();
         List<Action> pending = Action.firstOf(
@@ -232,7 +237,7 @@ public final class Rebuilding {
             memory.expireFacts(each, now.monotonic());
             reads.add(new Action.ReadCopyFacts(each));
         });
-        return POLL;
+        return Action.POLL;
     }
 
     /** An operator has confirmed the donor. An automatic rebuild takes another one if it must. */
@@ -256,7 +261,7 @@ public final class Rebuilding {
         work().blockedSince = blocker == null ? null : since;
         if (blocker != null) {
             boolean mayWait = isAutomatic
-                    || state.has(server, Flag.INCOMPLETE)
+                    || state.of(server).isIncomplete()
                     || !now.monotonic().isAfter(since.plus(BLOCKER_TIMEOUT));
             return TRANSIENT_BLOCKERS.contains(blocker.kind()) && mayWait ? await(blocker) : fail(blocker.text());
         } else if (isAutomatic
@@ -285,20 +290,22 @@ public final class Rebuilding {
         } else if (isLossless && SemiSyncReplicas.dependsOnAcksOf(server, cluster, view)) {
             return await(server, RebuildText.LEAVING);
         }
-        RoleState next = Replicas.isReceiverStarted(recipient) ? state.with(server, Flag.START_RECEIVER) : state;
+        RoleState next =
+                Replicas.isReceiverStarted(recipient) ? state.with(server, its -> its.withStartsReceiver(true)) : state;
 
         return next.equals(state) ? insist(new Operation.StopReceiver(!isLossless)) : commit(next);
     }
 
     /** {@code SemiSyncSet} takes it out of the set. */
     private List<Action> leaveService() {
-        if (state.has(server, Flag.MEMBER)) {
+        if (state.of(server).isInSemiSyncSet()) {
             return await(server, RebuildText.LEAVING);
         }
         return rebuild().phase() == Phase.SAVING
                 ? List.of()
                 : advanceTo(
-                        state.withFormerSources(server, List.of()), rebuild().in(Phase.SAVING));
+                        state.with(server, its -> its.withFormerSources(List.of())),
+                        rebuild().in(Phase.SAVING));
     }
 
     /** Returns no action once a file has all these transactions. */
@@ -359,7 +366,7 @@ public final class Rebuilding {
                         status.runId(),
                         status.allTransactions().toString(),
                         previousClone,
-                        state.has(server, Flag.INCOMPLETE)));
+                        state.of(server).isIncomplete()));
         work().unusedErasure = copying.erasure();
         if (copying.plan().discardsErrant()) {
             copying = copying.with(step(Step.Type.DATA_LOSS, RebuildText.discards(errant)));
@@ -368,37 +375,10 @@ public final class Rebuilding {
             copying = copying.with(step(Step.Type.DATA_LOSS, SchemaText.discards(uniqueSchemas)));
         }
         return advanceTo(
-                withOtherHolders(isStopped() ? errantOfOthers() : errant).with(server, Flag.INCOMPLETE),
+                Divergence.of(cluster, view)
+                        .withSuspectOnUnreachable(state, errant)
+                        .with(server, its -> its.withIncomplete(true)),
                 copying.with(step(Step.Type.COPYING, RebuildText.copying(copying.plan()))));
-    }
-
-    /** A server that is not running may share any of these. */
-    private GtidSet errantOfOthers() {
-        return state.all(Flag.ERRANT).stream()
-                .map(other -> view.get(other)
-                        .server()
-                        .errantComparedTo(view.get(master).server()))
-                .reduce(GtidSet.NONE, GtidSet::union);
-    }
-
-    /** Records on each other server the erased transactions that it has, or may have. */
-    private RoleState withOtherHolders(GtidSet errant) {
-        GtidSet erased = errant.subtract(view.get(master).server().executed())
-                .subtract(errant.of(view.get(master).server().id()));
-        RoleState next = state;
-        for (HostPort other : view.servers().keySet()) {
-            ProbeResult probe = view.actual(other);
-            GtidSet held =
-                    probe.isReachable() ? erased.intersection(probe.server().allTransactions()) : erased;
-            next = other.equals(server)
-                    ? next
-                    : next.withAmbiguousGtids(
-                            other,
-                            GtidSet.parse(state.of(other).ambiguousGtids())
-                                    .union(held)
-                                    .toString());
-        }
-        return next;
     }
 
     // ---- the copy
@@ -439,11 +419,11 @@ public final class Rebuilding {
     }
 
     /**
-     * For an {@link Rebuild.Erasure} that has certainly erased nothing. {@link Flag#INCOMPLETE} would waive checks that
+     * For an {@link Rebuild.Erasure} that has certainly erased nothing. incomplete would waive checks that
      * the server still deserves.
      */
     private RoleState withNothingErased(RoleState next) {
-        return next.set(server, erasure().wasIncomplete(), Flag.INCOMPLETE);
+        return next.with(server, its -> its.withIncomplete(erasure().wasIncomplete()));
     }
 
     /** Whether the server is as the {@link Rebuild.Erasure} describes it. */
@@ -543,34 +523,27 @@ public final class Rebuilding {
     }
 
     private List<Action> beginCatchUp() {
-        RoleState replaced = AutoRebuild.withoutEvidence(state, server)
-                .withMissingSchemas(server, MissingSchemas.NOT_COMPARED)
-                .withAmbiguousGtids(server, "")
-                .withErrantGtids(server, "")
-                .without(
-                        server,
-                        Flag.INCOMPLETE,
-                        Flag.REPLACED,
-                        Flag.UNFENCED,
-                        Flag.ERRANT,
-                        Flag.MAY_HAVE_DIVERGED,
-                        Flag.NEEDS_PURGED);
-        return advanceTo(withPendingRejoin(replaced), rebuild().in(Phase.CATCHING_UP));
-    }
-
-    private RoleState withPendingRejoin(RoleState next) {
-        return next.with(server, Flag.REJOIN, Flag.START_RECEIVER, Flag.START_APPLIER);
+        Verdict verdict =
+                Divergence.of(cluster, view).verdictOfCopyFrom(rebuild().plan().donor());
+        RoleState replaced = state.with(server, its -> its.with(verdict)
+                .with(NoLossProof.UNPROVEN)
+                .with(Completeness.COMPLETE)
+                .with(Replacement.NONE)
+                .withMissingSchemas(MissingSchemas.NOT_COMPARED)
+                .withNeedsPurged(false)
+                .rejoining());
+        return advanceTo(replaced, rebuild().in(Phase.CATCHING_UP));
     }
 
     /** {@code Roles} attaches the server like any other that is to rejoin. */
     private List<Action> catchUp(BooleanSupplier isAttached) {
-        if (state.has(server, Flag.ERRANT) || !recipient.errant().isEmpty()) {
+        if (state.of(server).isDiverged()) {
             return fail(RebuildText.COPY_IS_ERRANT
                     + new Prerequisites(cluster, view)
                             .memoryTablesAfterRebuildOf(server)
                             .map(cause -> ": " + cause)
                             .orElse(""));
-        } else if (state.has(server, Flag.NEEDS_PURGED)
+        } else if (state.of(server).needsPurged()
                 && recipient.isReachable()
                 && !recipient.isConnected()
                 && Replicas.isDrained(recipient)) {
@@ -580,14 +553,15 @@ public final class Rebuilding {
         } else if (!view.get(master).writable()) {
             return await(master, ServerClauses.MASTER_NOT_WRITABLE);
         }
-        boolean isPending = state.has(server, Flag.REJOIN) || state.has(server, Flag.START_RECEIVER);
+        boolean isPending = state.of(server).mustRejoin() || state.of(server).startsReceiver();
         String stopped = ServerClauses.replicationStopped(recipient.note().isEmpty(), recipient.note());
         if (!isPending && !recipient.writable() && !isAttached.getAsBoolean()) {
-            return commit(withPendingRejoin(state)); // another master was published meanwhile
+            return commit(state.with(server, ServerState::rejoining)); // another master was published meanwhile
         } else if (isPending || !recipient.receiving() || !status.isReplicating()) {
             return await(server, stopped);
         }
-        return status.isDelayed() || status.executed().contains(recentPosition)
+        boolean isConsistent = Divergence.of(cluster, view).verdictOf(server) instanceof Verdict.Consistent;
+        return isConsistent && (status.isDelayed() || status.executed().contains(recentPosition))
                 ? advanceTo(
                         state,
                         rebuild()
@@ -631,7 +605,7 @@ public final class Rebuilding {
     private List<Action> await(Blocker blocker) {
         if (recordWait().compareTo(NORMAL_WAIT) < 0
                 || blocker.toWait().equals(rebuild().waitingFor())) {
-            return POLL;
+            return Action.POLL;
         }
         return advanceTo(state, rebuild().withWait(blocker.toWait()).with(step(Step.Type.BLOCKED, blocker.message())));
     }
@@ -646,7 +620,7 @@ public final class Rebuilding {
     /** For a step that is making progress: clears the wait that the log shows. */
     private List<Action> pollWithoutWait() {
         work().waitingSince = null;
-        return rebuild().waitingFor() == null ? POLL : commit(rebuild().withWait(null));
+        return rebuild().waitingFor() == null ? Action.POLL : commit(rebuild().withWait(null));
     }
 
     private List<Action> fail(String cause) {

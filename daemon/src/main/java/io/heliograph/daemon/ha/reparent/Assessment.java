@@ -1,21 +1,24 @@
 package io.heliograph.daemon.ha.reparent;
 
 import io.heliograph.command.Placement;
-import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.explain.ReadinessText;
+import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.plan.FencingOutlook;
 import io.heliograph.daemon.ha.plan.Holds;
 import io.heliograph.daemon.ha.plan.Ranking;
+import io.heliograph.daemon.ha.plan.Request;
+import io.heliograph.daemon.ha.plan.Situation;
 import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.daemon.ha.topology.Isolation;
 import io.heliograph.daemon.ha.topology.Prerequisites;
@@ -26,6 +29,7 @@ import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -60,18 +64,15 @@ public record Assessment(
         boolean isMasterDead) {
 
     public Readiness readiness() {
-        Candidates candidates = Candidates.forReadiness(cluster, view, observations, this::isWithinLossLimit, millis);
-        List<HostPort> eligible = candidates.eligible();
-        List<HostPort> safe = eligible.stream().filter(this::isWithinLossLimit).toList();
+        Situation.Fence fence = isHeldByLimit
+                ? new Situation.Unfenced()
+                : fencing.fence(cluster, view, isMasterAlive() ? 0 : loss().deathMillis());
+        FailoverPlan plan = plan(new Situation.Outlook(isMasterDead), fence);
+        Candidates candidates = plan.replicas();
+        List<HostPort> safe = plan.possibleCandidates();
 
-        List<Blocker> blockers = new ArrayList<>();
-        Replicas.rival(cluster, view, server -> false).ifPresent(blockers::add);
-        blockers.addAll(restrictions());
-        if (eligible.isEmpty()) {
-            blockers.addAll(noCandidate(candidates));
-        } else if (safe.isEmpty()) {
-            blockers.add(tooMuchLoss(eligible));
-        } else {
+        List<Blocker> blockers = withRestrictions(plan);
+        if (!safe.isEmpty()) {
             // the failover stops the receiver of every replica of the master, not only the candidate's
             replicas()
                     .filter(server -> missingOn(server).preventsStoppingReplication()
@@ -80,7 +81,7 @@ public record Assessment(
                     .forEach(
                             server -> blockers.add(privilegeBlocker(server, ReadinessText.RECEIVER_CANNOT_BE_STOPPED)));
         }
-        (isAsynchronous() ? confirmAsynchronous() : confirmSemiSync()).ifPresent(blockers::add);
+        (isAsynchronous() ? confirmAsynchronous() : checkSemiSync()).ifPresent(blockers::add);
         if (blockers.isEmpty() && isHeldByLimit && isMasterDead) {
             blockers.add(new Blocker(
                     Blocker.Kind.FAILOVER_LIMIT, null, ReadinessText.FAILOVER_LIMIT, Commands.RELEASE_FAILOVERS));
@@ -95,29 +96,54 @@ public record Assessment(
                             ReadinessText.keepRunning(stoppingBlocksWrites(server)),
                             "")));
             replicas()
-                    .filter(server -> isMemberInMaintenance(server) && !isIndispensable(server))
+                    .filter(server -> isInSetAndMaintenance(server) && !isIndispensable(server))
                     .forEach(server -> blockers.add(new Blocker(
                             Blocker.Kind.MAINTENANCE, server, ReadinessText.stillSemiSyncReplica(server), "")));
             return new Readiness.Blocked(blockers);
         }
-        Ranking ranking = new Ranking(cluster, view);
-        List<HostPort> listed = candidates.withFewestDrawbacks(safe);
-        HostPort best = ranking.best(listed).orElseThrow();
+        HostPort best = Objects.requireNonNull(plan.candidate());
         List<String> warnings = warnings(candidates, safe);
         forecast(best).ifPresent(warnings::add);
-        candidates.lastResorts().stream()
-                .filter(each -> safe.contains(each.server()))
-                .forEach(each -> warnings.add(ReadinessText.lastResort(each.message())));
+        int lag = at(best).server().lagSeconds();
+        if (lag > Candidates.MAX_LAG_SECONDS) {
+            warnings.add(ReadinessText.laggingCandidate(best + " " + ServerClauses.behind(lag)));
+        } else if (at(master()).writable() && !at(best).receiving()) {
+            warnings.add(ReadinessText.laggingCandidate(best + " " + ServerClauses.NOT_REPLICATING));
+        }
         new Prerequisites(cluster, view).relevant().forEach(violation -> warnings.add(violation.message()));
         candidates.misconfigured().forEach(server -> warnings.add(server.message()));
         return new Readiness.Ready(
                 best,
-                ranking.reason(best, listed),
-                listed,
-                isHeldByLimit
-                        ? null
-                        : fencing.worstCaseLossMillis(cluster, view, isMasterAlive() ? 0 : loss().deathMillis()),
+                new Ranking(cluster, view).reason(best, safe),
+                safe,
+                plan.loss().periodMillis(),
                 warnings);
+    }
+
+    /** The plan for a master that has restarted read-only: it resumes, or a replica replaces it. */
+    public FailoverPlan planOfRestart() {
+        return plan(new Situation.Proposed(), new Situation.ReadOnly());
+    }
+
+    private FailoverPlan plan(Situation.Stage stage, Situation.Fence fence) {
+        return FailoverPlan.of(
+                new Situation(cluster, view, stage, fence, loss(), observations, millis), Request.AUTOMATIC);
+    }
+
+    /** The plan's blockers with the restrictions, in the order in which the operator should deal with them. */
+    private List<Blocker> withRestrictions(FailoverPlan plan) {
+        List<Blocker> ofPlan = plan.blockers();
+        List<Blocker> all = new ArrayList<>();
+        ofPlan.stream().filter(each -> each.kind() == Blocker.Kind.SPLIT_BRAIN).forEach(all::add);
+        all.addAll(restrictions());
+        ofPlan.stream().filter(each -> each.kind() == Blocker.Kind.UNPROTECTED).forEach(all::add);
+        all.addAll(Holds.blockersOfReplacingMaster(cluster, millis));
+        ofPlan.stream()
+                .filter(each -> !all.contains(each))
+                .toList()
+                .forEach(each -> all.addAll(
+                        each.kind() == Blocker.Kind.NO_CANDIDATE ? noCandidate(plan.replicas()) : List.of(each)));
+        return all;
     }
 
     /**
@@ -137,12 +163,17 @@ public record Assessment(
                 && master.source() == null
                 && pausedUntil <= millis
                 && Replicas.rival(cluster, view, server -> false).isEmpty()
-                // do not repromote while a replica's source is unreachable: an operator may have promoted that source
-                && view.results()
-                        .allMatch(at -> at.source() == null || at(at.source()).isReachable());
+                && view.results().noneMatch(this::mayFollowAnotherMaster);
     }
 
-    /** What the operator has asked for, and the cooldown. */
+    /** An operator may have promoted the unreachable source of this replica. */
+    private boolean mayFollowAnotherMaster(ProbeResult replica) {
+        return replica.source() != null
+                && !view.isReachable(replica.source())
+                && (replica.hearsSource() || !Replicas.contains(at(master()), replica));
+    }
+
+    /** A running reparent, a lost protection that the log does not show yet, and a pause. */
     private List<Blocker> restrictions() {
         List<Blocker> blockers = new ArrayList<>();
         if (cluster.isDemoting()) {
@@ -158,19 +189,16 @@ public record Assessment(
         }
 
         Holds.pause(cluster, pausedUntil, millis).ifPresent(blockers::add);
-        Holds.blockersOfReplacingMaster(cluster, millis).stream()
-                .map(blocker -> blocker.kind() == Blocker.Kind.UNPROTECTED
-                        ? Holds.unprotected(cluster, forceFailover(null))
-                        : blocker)
-                .forEach(blockers::add);
+
         return blockers;
     }
 
     private List<Blocker> noCandidate(Candidates candidates) {
-        if (candidates.all().isEmpty()) { // every other address leads to the master
+        if (candidates.all().stream().allMatch(Candidates.Candidate::isEligible)) {
             return List.of(new Blocker(Blocker.Kind.NO_CANDIDATE, PreflightText.NO_CANDIDATE));
         }
         return candidates.all().stream()
+                .filter(each -> !each.isEligible())
                 .sorted(Comparator.comparing(each -> !candidates.canUseRelayLogOf(each.server())))
                 .map(each -> {
                     HostPort server = each.server();
@@ -216,110 +244,30 @@ public record Assessment(
         return cluster.policy().maxDataLossMillis() > 0;
     }
 
-    /**
-     * While the master responds, a replica fails only if it is proven to be too far behind: its last probe can be
-     * seconds old.
-     */
-    private boolean isWithinLossLimit(HostPort server) {
-        long limit = cluster.policy().maxDataLossMillis();
-        DataLoss loss = loss();
-        return !isAsynchronous()
-                || (at(master()).isReachable()
-                        ? !loss.lacksOlderThan(
-                                at(server).ageMillis() + limit, at(server).server())
-                        : loss.millis(at(server).server())
-                                .filter(millis -> millis <= limit)
-                                .isPresent());
-    }
-
-    private Blocker tooMuchLoss(List<HostPort> eligible) {
-        Ranking ranking = new Ranking(cluster, view);
-        HostPort best = eligible.stream()
-                .min(Comparator.comparingLong(ranking::missingTransactions).thenComparing(ranking))
-                .orElseThrow();
-        DataLoss loss = loss();
-        ServerStatus status = at(best).server();
-        String cause = loss.positions().isEmpty()
-                ? ReadinessText.LOSS_UNKNOWN
-                : ReadinessText.lacksWrites(
-                        best,
-                        loss.transactions(status),
-                        loss.millis(status).map(DataLoss::seconds).orElse(null));
-
-        return new Blocker(
-                Blocker.Kind.POSSIBLE_DATA_LOSS,
-                best,
-                ReadinessText.exceedsMaxDataLoss(
-                                cause, DataLoss.seconds(cluster.policy().maxDataLossMillis()))
-                        + (eligible.stream().allMatch(this::isDirectOrDetached) ? "" : ReadinessText.MAY_CATCH_UP),
-                forceFailover(best));
-    }
-
     // ---- whether the replicas confirm that the master is dead, or could
 
-    /**
-     * With semi-sync, so many replicas must be reachable and cut off from the master that the rest cannot acknowledge a
-     * commit. Then one of them has every acknowledged write, unless a restart discarded its relay log.
-     */
-    private Optional<Blocker> confirmSemiSync() {
-        boolean isAutomatic = cluster.policy().isAutomatic();
-        List<HostPort> replicas = replicas()
-                .filter(server -> isAutomatic
-                        ? cluster.semiSync().servers().contains(server)
-                        : !at(server).isReachable() || at(server).server().isSemiSyncReplica())
+    /** Without automatic failover, nothing keeps the master waiting for ACKs. */
+    private Optional<Blocker> checkSemiSync() {
+        if (cluster.policy().isAutomatic()) {
+            return Optional.empty();
+        }
+        List<ProbeResult> replicas = replicas()
+                .map(this::at)
+                .filter(each -> !each.isReachable() || each.server().isSemiSyncReplica())
                 .toList();
         // a master that is not writable no longer shows its settings, but a replica usually has the same timeout
         boolean mayFallBack = at(master()).writable()
                 ? at(master()).server().fencingAcks() == 0
                 : replicas.stream()
-                        .map(this::at)
                         .filter(ProbeResult::isReachable)
                         .anyMatch(each -> each.server().semiSyncTimeoutMillis() < ServerStatus.DAY_MILLIS);
-        if (!isAutomatic && (replicas.isEmpty() || mayFallBack)) {
-            return Optional.of(new Blocker(
-                    Blocker.Kind.ASYNCHRONOUS,
-                    master(),
-                    ReadinessText.asynchronous(master()),
-                    Commands.configure(cluster.alias(), ReadinessText.MAX_DATA_LOSS_OPTION)));
-        }
-        List<Blocker> doubts = replicas.stream()
-                .flatMap(server -> doubtAboutAcks(server, isAutomatic).stream())
-                .toList();
-        return doubts.size() >= Math.max(1, cluster.semiSync().requiredAcks())
-                ? Optional.of(doubts.get(0))
+        return replicas.isEmpty() || mayFallBack
+                ? Optional.of(new Blocker(
+                        Blocker.Kind.ASYNCHRONOUS,
+                        master(),
+                        ReadinessText.asynchronous(master()),
+                        Commands.configure(cluster.alias(), ReadinessText.MAX_DATA_LOSS_OPTION)))
                 : Optional.empty();
-    }
-
-    /** Whether an unreachable member leaves the semi-sync set only if the operator declares it stopped. */
-    private static boolean needsDeclaration(RegisteredCluster cluster, HostPort server, ProbeResult probe) {
-        return probe.isDown()
-                && !cluster.roles().has(server, RoleState.Flag.DECLARED_STOPPED)
-                && (probe.state() != ProbeResult.State.REFUSING
-                        || cluster.roles().has(server, RoleState.Flag.STARTS_WITH_ACKS));
-    }
-
-    private Optional<Blocker> doubtAboutAcks(HostPort server, boolean needsVerification) {
-        String command = forceFailover(null);
-        if (!at(server).isReachable()) {
-            boolean needsDeclaration =
-                    needsVerification && isMasterAlive() && needsDeclaration(cluster, server, at(server));
-            return Optional.of(new Blocker(
-                    Blocker.Kind.PROBE_FAILED,
-                    server,
-                    ReadinessText.semiSyncReplicaUnknown(server, at(server), needsDeclaration)
-                            + (at(server).isDown() && at(master()).isDown() ? ReadinessText.ADVICE_BEFORE_FORCE : ""),
-                    needsDeclaration ? Commands.declareStopped(cluster.alias(), server) : command));
-        }
-        if (needsVerification && !Replicas.isVerified(cluster, server, view)) {
-            return Optional.of(new Blocker(
-                    Blocker.Kind.RESTARTED,
-                    server,
-                    isMasterAlive()
-                            ? ReadinessText.notVerifiedYet(server)
-                            : ReadinessText.mayHaveDiscardedWrites(server) + ReadinessText.BRING_MASTER_BACK,
-                    command));
-        }
-        return stillConnected(server);
     }
 
     /**
@@ -430,7 +378,7 @@ public record Assessment(
                             || candidates.has(server, Blocker.Kind.DUPLICATE_SERVER_ID)
                             || candidates.has(server, Blocker.Kind.ERRANT_TRANSACTIONS))) {
                 warnings.add(ReadinessText.acksWithoutPassingOn(server));
-            } else if (at(server).server().lagSeconds() > Candidates.MAX_LAG_SECONDS && !safe.contains(server)) {
+            } else if (at(server).server().lagSeconds() > Candidates.MAX_LAG_SECONDS) {
                 warnings.add(ReadinessText.acksWhileLagging(server));
             }
             if (cluster.isInMaintenance(server, millis)) {
@@ -461,7 +409,7 @@ public record Assessment(
                 // expect no ACK from a replica that has lost a reachable master: it may not reach the next either
                 .filter(server -> at(server).isConnected() || !at(master()).isReachable())
                 .filter(server -> cluster.policy().isAutomatic()
-                        ? cluster.roles().has(server, RoleState.Flag.MEMBER)
+                        ? cluster.roles().of(server).isInSemiSyncSet()
                         : at(server).server().isSemiSyncReplica())
                 .count();
         if (acks >= Math.max(1, cluster.semiSync().requiredAcks())) {
@@ -473,10 +421,10 @@ public record Assessment(
 
     /** Whether a server is in maintenance, but the master cannot commit without its ACKs. */
     private boolean isIndispensable(HostPort server) {
-        return isMemberInMaintenance(server) && !SemiSyncReplicas.hasReplacement(cluster, view, server, millis);
+        return isInSetAndMaintenance(server) && !SemiSyncReplicas.hasReplacement(cluster, view, server, millis);
     }
 
-    private boolean isMemberInMaintenance(HostPort server) {
+    private boolean isInSetAndMaintenance(HostPort server) {
         return at(master()).writable()
                 && at(server).isReachable()
                 && cluster.isInMaintenance(server, millis)

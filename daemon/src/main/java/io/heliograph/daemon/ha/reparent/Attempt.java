@@ -152,18 +152,20 @@ public final class Attempt {
         return TimelineText.privilegedWriter(client, server);
     }
 
-    /**
-     * Records a replica's GTID set, and returns for how long it has applied nothing although it has something to apply.
-     */
-    Duration recordProgress(HostPort server, Sample<ProbeResult> replica) {
+    void recordProgress(HostPort server, Sample<ProbeResult> replica) {
         if (Replicas.isDrained(replica.value())) {
             applied.remove(server);
-            return Duration.ZERO;
+        } else {
+            applied.merge(
+                    server,
+                    replica.with(replica.value().server().executed()),
+                    (old, next) -> old.value().equals(next.value()) ? old : next);
         }
-        Sample<GtidSet> executed = replica.with(replica.value().server().executed());
-        Sample<GtidSet> first =
-                applied.merge(server, executed, (old, next) -> old.value().equals(next.value()) ? old : next);
-        return executed.sent().since(first.received());
+    }
+
+    /** For how long a replica has applied nothing; empty if it has nothing to apply. */
+    Optional<Duration> stalledFor(HostPort server, Moment now) {
+        return Optional.ofNullable(applied.get(server)).map(first -> now.since(first.received()));
     }
 
     /** The error of the last operation on a server, if it failed. */

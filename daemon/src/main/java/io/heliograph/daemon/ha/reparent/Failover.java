@@ -16,21 +16,23 @@ import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.plan.Choice;
+import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.plan.Holds;
 import io.heliograph.daemon.ha.plan.Ranking;
+import io.heliograph.daemon.ha.plan.Situation;
 import io.heliograph.daemon.ha.topology.Durability;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The first phase of a failover: cuts the replicas off from the old master, and publishes one that has everything that
@@ -39,12 +41,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Failover {
 
-    /** For this long, the ranking decides even if another candidate has less relay log to apply. */
-    private static final Duration RANKING_TIMEOUT = Duration.ofSeconds(1);
-    /** Where some loss is allowed, the failover spends this long on losing less. */
-    private static final Duration RESCUE_TIMEOUT = Duration.ofSeconds(3);
-    /** An applier that has applied nothing of its relay log for this long counts as blocked. */
-    private static final Duration BLOCKED_APPLIER_DELAY = Duration.ofSeconds(2);
     /**
      * Time for proxies to close their connections. Without semi-sync, nothing else keeps applications from an isolated
      * master.
@@ -58,20 +54,8 @@ final class Failover {
     private final Reparent reparent;
     private final HostPort master;
     private final Ranking ranking;
+    private final FailoverPlan plan;
     private final Candidates replicas;
-
-    /** See {@link Durability#mayHaveLostCommits}. */
-    private final boolean mayMasterHaveLostCommits;
-
-    /** The reachable servers that can have transactions of the old master, which may be among them. */
-    private final List<HostPort> members;
-    /** The replicas that may be promoted, if they have enough. */
-    private final List<HostPort> candidates;
-    /** Replicas that this failover does not promote, but that can pass transactions on to its candidate. */
-    private final List<HostPort> donors;
-
-    /** The candidate to promote; null while none has enough. */
-    private final @Nullable HostPort chosen;
 
     Failover(Round round) {
         this.round = round;
@@ -79,18 +63,8 @@ final class Failover {
         this.reparent = round.reparent();
         this.master = reparent.from();
         this.ranking = new Ranking(cluster, round.view());
-        this.replicas = round.candidates();
-        this.mayMasterHaveLostCommits = Durability.mayHaveLostCommits(cluster, round.view());
-        this.members = Stream.concat(
-                        Stream.of(master).filter(old -> round.isReachable(old) && !isMasterAbandoned()),
-                        replicas.belowMaster().stream().filter(server -> !isErrantNonMember(server)))
-                .toList();
-        this.candidates = withoutDrawbacks(replicas.eligible());
-        this.donors = Stream.concat(
-                        replicas.donors().stream(),
-                        replicas.eligible().stream().filter(server -> !candidates.contains(server)))
-                .toList();
-        this.chosen = choose().orElse(null);
+        this.plan = round.plan();
+        this.replicas = plan.replicas();
     }
 
     List<Action> next() {
@@ -99,7 +73,8 @@ final class Failover {
 
     /** An operator who sees the master running must learn why it does not simply resume. */
     private Action withCauseOfReplacement(Action action) {
-        if (mayMasterHaveLostCommits && action instanceof Action.Wait wait) {
+        if (action instanceof Action.Wait wait
+                && FailoverPlan.blockerOfResuming(cluster, round.view()).isPresent()) {
             Blocker blocker = wait.blocker();
             return new Action.Wait(new Blocker(
                     blocker.kind(),
@@ -112,17 +87,19 @@ final class Failover {
 
     private List<Action> nextPhase() {
         return Action.firstOf(
-                this::checkForRival,
+                () -> awaitBlockers(Blocker.Kind.SPLIT_BRAIN::equals),
                 this::awaitMasterOfRepromotion,
                 // a master that is back may stay, and then no hook runs
-                () -> members.contains(master) ? markUnderWay() : runHooks(!mayBeFencedByLeader()),
+                () -> round.isReachable(master) && !plan.isMasterAbandoned()
+                        ? markUnderWay()
+                        : runHooks(!mayBeFencedByLeader()),
                 this::fenceReachableMaster,
                 this::stopReceivers,
                 this::keepReturnedMaster,
                 this::checkMayReplaceMaster,
                 // by now, a reachable master has had its chance to stay, or to become read-only
-                () -> runHooks(!new LossReport(round).isSeenReadOnly()),
-                this::confirmNoWriteIsElsewhere,
+                () -> runHooks(!(round.fence() instanceof Situation.ReadOnly)),
+                this::awaitPlan,
                 this::catchUpFromDonor,
                 this::drainCandidate,
                 this::fenceIsolatedMaster,
@@ -133,11 +110,14 @@ final class Failover {
 
     // ---- phases
 
-    private List<Action> checkForRival() {
-        return isForced()
-                ? List.of()
-                : Replicas.rival(cluster, round.view(), server -> false).<Action>map(Action.Wait::new).stream()
-                        .toList();
+    private List<Action> awaitBlockers(Predicate<Blocker.Kind> kind) {
+        return plan.blockers().stream()
+                .filter(blocker -> kind.test(blocker.kind()))
+                .<Action>map(blocker -> new Action.Wait(
+                        blocker.kind() == Blocker.Kind.NO_CANDIDATE
+                                ? new Blocker(blocker.kind(), null, blocker.message(), forceAnyReplica())
+                                : blocker))
+                .toList();
     }
 
     private List<Action> awaitMasterOfRepromotion() {
@@ -155,32 +135,18 @@ final class Failover {
     /** The hooks that precede the replacement of the master. If one fails, the keys stay. */
     private List<Action> runHooks(boolean needsFence) {
         Hooks hooks = round.attempt().hooks();
-        HostPort provisional = !reparent.to().equals(master)
-                ? reparent.to()
-                : chosen != null ? chosen : ranking.best(candidates).orElse(null);
+        HostPort provisional = !reparent.to().equals(master) ? reparent.to() : plan.candidate();
         List<Action> preFailover = ifStillDue(hooks.preFailover(round, provisional));
         if (!preFailover.isEmpty()) {
             return preFailover;
         }
         List<Action> fence = needsFence ? hooks.fence(round, provisional) : List.of();
         return Action.firstOf(
-                () -> fence.isEmpty() || !isAutomatic() ? List.of() : ifStillDue(checkPromotionIsPossible()),
+                // the fence hook must not stop a master that nothing can replace
+                () -> fence.isEmpty() || !isAutomatic() ? List.of() : ifStillDue(awaitBlockers(any -> true)),
                 () -> ifStillDue(markUnderWay()),
                 () -> ifStillDue(fence),
                 () -> round.state().isBlank(cluster) ? List.of() : List.of(new Action.BlankKeys()));
-    }
-
-    /** The fence hook must not stop a master that nothing can replace. */
-    private List<Action> checkPromotionIsPossible() {
-        List<HostPort> missing = semiSyncReplicas().stream()
-                .filter(server -> !round.isReachable(server))
-                .toList();
-        if (missing.size() >= Math.max(1, reparent.semiSync().requiredAcks())) {
-            return await(missing.get(0), ServerClauses.MAY_HAVE_MORE);
-        }
-        boolean isPossible = !candidates.isEmpty()
-                && (chosen != null || completeDonors().findAny().isPresent());
-        return isPossible ? List.of() : catchUpFromDonor();
     }
 
     private List<Action> markUnderWay() {
@@ -200,7 +166,7 @@ final class Failover {
     /** For a master that is replaced although it responds, for example because its commits hang. */
     private List<Action> fenceReachableMaster() {
         boolean hasTimedOut = round.hasTakenLongerThan(Attempt.TIMEOUT);
-        if (!isMasterAbandoned()) {
+        if (!plan.isMasterAbandoned()) {
             return List.of();
         }
         if (!round.isReachable(master)) {
@@ -253,7 +219,7 @@ final class Failover {
     private boolean mayStayBelow(HostPort server) {
         HostPort source = round.at(server).source();
         return source != null
-                && !donors.contains(source)
+                && !plan.isPossibleDonor(source)
                 && Replicas.mayBeIntermediateMaster(cluster, source, server)
                 && Replicas.isReplica(round.at(source));
     }
@@ -261,38 +227,31 @@ final class Failover {
     private List<Action> stopReceiver(HostPort server) {
         ProbeResult replica = round.at(server);
         HostPort source = replica.source();
-        if (chosen == null
+        if (!plan.donors().isEmpty()
                 && source != null
-                && donors.contains(source)
+                && plan.isPossibleDonor(source)
                 && round.isReachable(source)
                 && !Replicas.contains(replica, round.at(source))) {
             return await(server, ServerClauses.receivingFrom(source));
         }
         boolean isRelayLogExpendable = !replicas.canUseRelayLogOf(server)
-                && candidates.stream().anyMatch(other -> Replicas.contains(round.at(other), replica));
+                && replicas.eligible().stream().anyMatch(other -> Replicas.contains(round.at(other), replica));
         if (Replicas.isApplierRunning(replica) || isRelayLogExpendable) {
             return Action.run(
                     server, new Operation.StopReceiver(reparent.baseline().isAsynchronous()));
         }
         // with both threads stopped, MariaDB would discard the relay log
         boolean isNeeded = replicas.canUseRelayLogOf(server)
-                && (!mayLoseData() || round.attempt().errorOf(server).isEmpty())
-                && !(mayLoseData() && round.hasTakenLongerThan(RESCUE_TIMEOUT));
+                && (!plan.mayLoseData() || round.attempt().errorOf(server).isEmpty())
+                && !(plan.mayLoseData() && round.hasTakenLongerThan(Choice.RESCUE_TIMEOUT));
         return isNeeded ? startApplier(server) : List.of();
     }
 
     private List<Action> keepReturnedMaster() {
-        if (!master.equals(chosen)) {
+        if (!plan.resumesMaster()) {
             return List.of();
         }
-        GtidSet lost = round.loss().transactions(round.at(master).server());
-        String loss = "";
-        if (!lost.isEmpty()) {
-            loss = TimelineText.lostInRestart(master, lost.sizeText(), lost);
-        } else if (Durability.hasRestarted(cluster, round.view())
-                && !round.at(master).server().flushesCommits()) {
-            loss = TimelineText.restartedWithoutFlushing(master);
-        }
+        String loss = new LossReport(round).describe();
         if (!isAutomatic()) {
             return round.rollBack(TimelineText.returnedAndStays(master, loss.isEmpty(), loss));
         }
@@ -305,86 +264,36 @@ final class Failover {
     }
 
     private List<Action> checkMayReplaceMaster() {
-        // An old master that is back read-only lifts the cooldown, if the candidate has all its transactions.
-        // It makes up for a lack of protection only if it has lost nothing.
-        boolean hasReturned = round.hasOldMasterReturnedFor(Objects.requireNonNullElse(chosen, master));
-        return isAutomatic()
-                ? Holds.blockersOfReplacingMaster(cluster, round.now().millis()).stream()
-                        .filter(blocker -> !hasReturned
-                                || blocker.kind() == Blocker.Kind.MAINTENANCE
-                                || (mayMasterHaveLostCommits && blocker.kind() == Blocker.Kind.UNPROTECTED))
-                        .<Action>map(Action.Wait::new)
-                        .toList()
-                : List.of();
-    }
-
-    /**
-     * Every server that may hold the only copy of an acknowledged write must be reachable, stopped, and still have it.
-     * A forced failover waits briefly, so that one slow response hides no loss.
-     */
-    private List<Action> confirmNoWriteIsElsewhere() {
-        List<Action> doubts = new ArrayList<>();
-        List<HostPort> needed = isAutomatic()
-                ? semiSyncReplicas()
-                : isForced() && round.hasTakenLongerThan(RESCUE_TIMEOUT)
-                        ? List.of()
-                        : reparent.baseline().witnesses();
-        for (HostPort server : needed) {
-            if (server.equals(master) || (round.view().isSecondAddress(server) && !isAutomatic())) {
-                continue;
-            }
-            if (!round.isReachable(server)) {
-                doubts.addAll(await(server, ServerClauses.MAY_HAVE_MORE));
-            } else if (isAutomatic() && Replicas.isReceiverStarted(round.at(server))) {
-                doubts.addAll(await(server, ServerClauses.CAN_STILL_ACKNOWLEDGE));
-            } else if (needsVerification(server) && !Replicas.isVerified(cluster, server, round.view())) {
-                doubts.addAll(await(server, ServerClauses.UNVERIFIED));
-            }
+        if (!isAutomatic()) {
+            return List.of();
         }
-        return doubts.size() >= (isAutomatic() ? Math.max(1, reparent.semiSync().requiredAcks()) : 1)
-                ? doubts
-                : List.of();
+        // an old master that is back read-only lifts the cooldown, if the candidate gets all its transactions
+        boolean hasReturned = round.hasOldMasterReturnedFor(
+                plan.donors().isEmpty() ? Objects.requireNonNullElse(plan.candidate(), master) : master);
+        return Action.firstOf(
+                () -> awaitBlockers(Blocker.Kind.UNPROTECTED::equals),
+                () -> Holds.blockersOfReplacingMaster(cluster, round.now().millis()).stream()
+                        .filter(blocker -> !hasReturned || blocker.kind() == Blocker.Kind.MAINTENANCE)
+                        .<Action>map(Action.Wait::new)
+                        .toList());
     }
 
-    private boolean needsVerification(HostPort server) {
-        return isAutomatic()
-                || (!isForced()
-                        && cluster.roles().has(server, RoleState.Flag.MEMBER)
-                        && !Durability.isMasterIntact(cluster, round.view())
-                        && !Replicas.haveEveryAcknowledgedWrite(cluster, round.view()));
+    /** With the receivers stopped, the plan is final unless a server fails or returns. */
+    private List<Action> awaitPlan() {
+        return Action.firstOf(() -> awaitBlockers(any -> true), () -> plan.remainingAcks().stream()
+                .<Action>map(Action.Wait::new)
+                .toList());
     }
 
     /** If only a donor has the last transactions, a candidate replicates from it until it has caught up. */
     private List<Action> catchUpFromDonor() {
-        if (chosen != null) {
+        if (plan.donors().isEmpty()) {
             return List.of();
         }
-        HostPort receiver = ranking.best(candidates.stream()
-                        .filter(server -> round.at(server).source() != null)
-                        .toList())
-                .orElse(null);
-        if (receiver == null) {
-            boolean isNamed = !reparent.to().equals(master);
-            return List.of(new Action.Wait(new Blocker(
-                    Blocker.Kind.NO_CANDIDATE,
-                    null,
-                    isNamed
-                            ? TimelineText.namedCandidateUnavailable(reparent.to())
-                            : TimelineText.NO_REACHABLE_CANDIDATE,
-                    forceAnyReplica())));
-        }
-        HostPort donor = completeDonors()
-                .min(Comparator.comparing(each -> !round.roles().canResume(receiver, each)))
-                .orElse(null);
-        if (donor == null) {
-            String cause = members.stream()
-                    .filter(server -> !Replicas.contains(round.at(receiver), round.at(server)))
-                    .findFirst()
-                    .map(server -> TimelineText.cannotPassOn(server, receiver))
-                    .orElse(TimelineText.exceedsMaxDataLoss(receiver));
-            return List.of(
-                    new Action.Wait(new Blocker(Blocker.Kind.POSSIBLE_DATA_LOSS, receiver, cause, force(receiver))));
-        }
+        HostPort receiver = Objects.requireNonNull(plan.candidate());
+        HostPort donor = Collections.min(
+                plan.donors(), Comparator.comparing(each -> !round.roles().canResume(receiver, each)));
+
         // repointing discards the receiver's relay log, and the donor sends only what it has applied
         return Action.firstOf(
                 () -> drain(receiver),
@@ -404,9 +313,9 @@ final class Failover {
      */
     private List<Action> recordDonor(HostPort receiver, HostPort donor) {
         RoleState roles = cluster.roles();
-        return donor.equals(round.at(receiver).source()) || roles.has(receiver, RoleState.Flag.BELOW_DONOR)
+        return donor.equals(round.at(receiver).source()) || roles.of(receiver).isBelowDonor()
                 ? List.of()
-                : List.of(new Action.CommitRoles(roles.with(receiver, RoleState.Flag.BELOW_DONOR)));
+                : List.of(new Action.CommitRoles(roles.with(receiver, its -> its.withBelowDonor(true))));
     }
 
     /** MariaDB would skip what the donor has purged, and the candidate would seem to have everything. */
@@ -421,7 +330,7 @@ final class Failover {
     }
 
     private List<Action> drainCandidate() {
-        return drain(Objects.requireNonNull(chosen));
+        return drain(Objects.requireNonNull(plan.candidate()));
     }
 
     /** With asynchronous replication, applications may still reach a master that the leader cannot. */
@@ -441,7 +350,7 @@ final class Failover {
     }
 
     private boolean needsPeersToFence() {
-        return isAutomatic() ? mayLoseData() : cluster.policy().isAsynchronous() && !round.isReachable(master);
+        return isAutomatic() ? plan.mayLoseData() : cluster.policy().isAsynchronous() && !round.isReachable(master);
     }
 
     /**
@@ -458,12 +367,12 @@ final class Failover {
                 return Action.run(master, new Operation.Fence());
             }
         }
-        return attempt.hooks().prePromote(round, Objects.requireNonNull(chosen));
+        return attempt.hooks().prePromote(round, Objects.requireNonNull(plan.candidate()));
     }
 
     private List<Action> publishCandidate() {
-        HostPort candidate = Objects.requireNonNull(chosen);
-        String loss = new LossReport(round).describe(candidate);
+        HostPort candidate = Objects.requireNonNull(plan.candidate());
+        String loss = new LossReport(round).describe();
         List<Step> steps = new ArrayList<>();
         steps.add(round.fencedStep());
         steps.add(round.step(Step.Type.CANDIDATE_CHOSEN, candidate + ": " + whyChosen(candidate)));
@@ -471,108 +380,6 @@ final class Failover {
             steps.add(round.step(Step.Type.DATA_LOSS, loss));
         }
         return round.publish(candidate, reparent.reason() + (loss.isEmpty() ? "" : "; " + loss), steps);
-    }
-
-    // ---- the choice
-
-    private Optional<HostPort> choose() {
-        if (members.contains(master) && hasEverything(master)) {
-            return Optional.of(master);
-        }
-        List<HostPort> sufficient =
-                candidates.stream().filter(this::isWithinLossLimit).toList();
-        List<HostPort> complete =
-                sufficient.stream().filter(this::hasEverything).toList();
-        boolean hasWaited = round.hasTakenLongerThan(RESCUE_TIMEOUT);
-        Comparator<HostPort> byRelayLog = Comparator.comparing(
-                server -> round.hasTakenLongerThan(RANKING_TIMEOUT) && !Replicas.isDrained(round.at(server)));
-        Optional<HostPort> lossless = complete.stream().min(byRelayLog.thenComparing(ranking));
-        if (!mayLoseData()
-                || (lossless.isPresent() && !hasWaited)
-                || (!hasWaited && completeDonors().findAny().isPresent())) {
-            return lossless;
-        }
-        // some loss is allowed: neither a replica that cannot be promoted nor a blocked applier holds the failover up
-        Comparator<HostPort> byBlockedApplier =
-                Comparator.comparing(server -> hasWaited && !Replicas.isDrained(round.at(server)));
-        return sufficient.stream()
-                .min(byBlockedApplier
-                        .thenComparing(ranking::missingTransactions)
-                        .thenComparing(ranking));
-    }
-
-    /** Whether a server has received every transaction that another member may have acknowledged. */
-    private boolean hasEverything(HostPort server) {
-        List<HostPort> semiSyncReplicas = isAutomatic() ? semiSyncReplicas() : List.of();
-        return members.stream()
-                .filter(other -> semiSyncReplicas.isEmpty()
-                        || semiSyncReplicas.contains(other)
-                        || replicas.canUseRelayLogOf(other))
-                .allMatch(other -> Replicas.contains(round.at(server), round.at(other))
-                        || (server.equals(master) && isAheadOnlyByErrant(other)));
-    }
-
-    /** Whether the returned master still has all of its own transactions that this errant replica has received. */
-    private boolean isAheadOnlyByErrant(HostPort replica) {
-        ServerStatus returned = round.at(master).server();
-        return cluster.roles().has(replica, RoleState.Flag.ERRANT)
-                && returned.executed()
-                        .contains(round.at(replica).server().retrieved().of(returned.id()));
-    }
-
-    private boolean isWithinLossLimit(HostPort server) {
-        GtidSet received = round.at(server).server().retrieved();
-        // also check the latest samples: the master may have kept writing while a hook delayed the failover
-        Optional<GtidSet> newer = isAutomatic() && mayLoseData()
-                ? round.loss().minimum(cluster.policy().maxDataLossMillis())
-                : Optional.empty();
-        return received.contains(GtidSet.parse(reparent.baseline().minimumGtids()))
-                && received.contains(newer.orElse(GtidSet.NONE));
-    }
-
-    private Stream<HostPort> completeDonors() {
-        return donors.stream().filter(server -> hasEverything(server) && isWithinLossLimit(server));
-    }
-
-    /**
-     * A candidate with a drawback, or a newer version than other servers, is only a donor while a better one can be
-     * promoted.
-     */
-    private List<HostPort> withoutDrawbacks(List<HostPort> eligible) {
-        List<HostPort> best = eligible;
-        for (Candidates.Drawback drawback : Candidates.Drawback.values()) {
-            // the readiness has not listed such a candidate, so a listed one gets longer to catch up
-            best = passOverIfPossible(best, server -> replicas.has(server, drawback), Attempt.TIMEOUT);
-        }
-        // as the readiness does, prefer replicas within the maximum data loss
-        best = passOverIfPossible(best, server -> !isWithinLossLimit(server), RESCUE_TIMEOUT);
-        return passOverIfPossible(best, ranking::isTooNew, RESCUE_TIMEOUT);
-    }
-
-    /** @param catchUpTimeout for how long a lossless failover lets a better server fetch transactions from a donor */
-    private List<HostPort> passOverIfPossible(
-            List<HostPort> servers, Predicate<HostPort> isUndesirable, Duration catchUpTimeout) {
-        List<HostPort> better = servers.stream().filter(isUndesirable.negate()).toList();
-        boolean mayCatchUp = !mayLoseData() && !round.hasTakenLongerThan(catchUpTimeout);
-        boolean isPossible = better.stream()
-                .filter(server -> round.at(server).source() != null)
-                .anyMatch(server -> (isDrainedOrProgressing(server) && (mayCatchUp || hasReceivedEnough(server)))
-                        || !round.hasTakenLongerThan(RESCUE_TIMEOUT));
-        return isPossible ? better : servers;
-    }
-
-    private boolean isDrainedOrProgressing(HostPort server) {
-        Duration stalled = round.attempt().recordProgress(server, round.sample().with(round.at(server)));
-        return Replicas.isDrained(round.at(server))
-                || (stalled.compareTo(BLOCKED_APPLIER_DELAY) < 0 && !round.hasTakenLongerThan(Attempt.TIMEOUT));
-    }
-
-    private boolean hasReceivedEnough(HostPort server) {
-        return mayLoseData()
-                ? isWithinLossLimit(server)
-                : reachableReplicas()
-                        .filter(other -> !isErrantNonMember(other) && !Replicas.isOutOfServiceNonMember(cluster, other))
-                        .allMatch(other -> Replicas.contains(round.at(server), round.at(other)));
     }
 
     // ---- helpers
@@ -626,30 +433,34 @@ final class Failover {
      * receiver.
      */
     private List<Action> recordAndStartApplier(HostPort server) {
-        RoleState next = cluster.roles().with(server, RoleState.Flag.START_APPLIER);
+        RoleState next = cluster.roles().with(server, its -> its.withStartsApplier(true));
         return next.equals(cluster.roles())
                 ? Action.run(server, new Operation.StartApplier())
                 : List.of(new Action.CommitRoles(next));
     }
 
     /**
-     * With semi-sync, only a verified member counts: the failover would not wait for another server that fails later.
+     * With semi-sync, only a verified semi-sync replica counts: the failover would not wait for another server that
+     * fails later.
      */
     private boolean hasCopyOfRelayLog(HostPort server) {
-        return members.stream()
+        return reachableReplicas()
                 .filter(replicas::canPassOn)
                 .filter(other -> !cluster.policy().isLossless()
-                        || (cluster.roles().has(other, RoleState.Flag.MEMBER)
+                        || (cluster.roles().of(other).isInSemiSyncSet()
                                 && Replicas.isVerified(cluster, other, round.view())))
                 .map(round::at)
                 .anyMatch(
                         other -> !other.server().losesRelayLogOnStart() && Replicas.contains(other, round.at(server)));
     }
 
-    /** Records what the next operation leaves of a member's relay log, so that the member stays verified. */
+    /**
+     * Records what the next operation leaves of a semi-sync replica's relay log, so that the semi-sync replica stays
+     * verified.
+     */
     private List<Action> recordRelayLog(HostPort server, RelayLog afterwards) {
-        RoleState next = cluster.roles().withRelayLog(server, afterwards);
-        return !next.has(server, RoleState.Flag.MEMBER)
+        RoleState next = cluster.roles().with(server, its -> its.withRelayLog(afterwards));
+        return !next.of(server).isInSemiSyncSet()
                         || next.equals(cluster.roles())
                         || !Replicas.isVerified(cluster, server, round.view())
                 ? List.of()
@@ -660,6 +471,7 @@ final class Failover {
         if (candidate.equals(reparent.to())) {
             return TimelineText.NAMED_BY_OPERATOR;
         }
+        List<HostPort> candidates = plan.possibleCandidates();
         List<HostPort> equals = candidates.stream()
                 .filter(other -> Replicas.contains(round.at(other), round.at(candidate)))
                 .toList();
@@ -668,20 +480,8 @@ final class Failover {
                 : ranking.reason(candidate, equals);
     }
 
-    /** No candidate can catch up with such a replica, and none has to: it is not in the semi-sync set. */
-    private boolean isErrantNonMember(HostPort server) {
-        return cluster.roles().has(server, RoleState.Flag.ERRANT)
-                && !cluster.roles().has(server, RoleState.Flag.MEMBER);
-    }
-
     private Stream<HostPort> reachableReplicas() {
         return round.view().reachable().stream().filter(server -> !server.equals(master));
-    }
-
-    private List<HostPort> semiSyncReplicas() {
-        return reparent.semiSync().servers().stream()
-                .filter(server -> !server.equals(master))
-                .toList();
     }
 
     private boolean isFencedByHook() {
@@ -699,15 +499,6 @@ final class Failover {
         return reparent.kind() == Reparent.Kind.FORCED_FAILOVER;
     }
 
-    private boolean mayLoseData() {
-        return isForced() || (isAutomatic() && reparent.semiSync().requiredAcks() == 0);
-    }
-
-    /** Whether the old master is replaced even if it responds: the operator wants that, or it may have lost commits. */
-    private boolean isMasterAbandoned() {
-        return isForced() || reparent.baseline().witnesses().contains(master) || mayMasterHaveLostCommits;
-    }
-
     private List<Action> await(HostPort server, String text) {
         return Action.await(server, text, isForced() ? "" : Commands.forceFailover(cluster.alias(), null));
     }
@@ -717,12 +508,7 @@ final class Failover {
     }
 
     private String forceAnyReplica() {
-        return ranking.best(
-                        reachableReplicas().filter(replicas::canUseRelayLogOf).toList())
-                .or(() -> ranking.best(
-                        reachableReplicas().filter(replicas::canBeForced).toList()))
-                .map(this::force)
-                .orElse(abortIfMasterIsBack());
+        return plan.forceAnyReplica().isEmpty() ? abortIfMasterIsBack() : plan.forceAnyReplica();
     }
 
     private String abortIfMasterIsBack() {

@@ -9,6 +9,7 @@ import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.plan.Action;
+import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -149,7 +150,9 @@ public final class Hooks {
 
         // the command names the candidate, unless it is provisional, or would be refused by now
         boolean isChosen = (run.hook() == Hook.PRE_PROMOTE || !reparent.to().equals(reparent.from()))
-                && round.candidates().canBeForced(Objects.requireNonNull(run.newMaster()));
+                && Candidates.forSwitchover(
+                                round.cluster(), round.view(), round.now().millis())
+                        .canBeForced(Objects.requireNonNull(run.newMaster()));
         HostPort candidate = isChosen ? run.newMaster() : null;
         if (result == null) {
             String wayPast = reparent.isFailover() ? Commands.failoverWithoutHooks(alias, candidate) : "";

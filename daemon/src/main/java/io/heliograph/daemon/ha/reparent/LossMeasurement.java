@@ -3,7 +3,7 @@ package io.heliograph.daemon.ha.reparent;
 import io.heliograph.command.Command;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.MeasuredLoss;
-import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -31,7 +31,7 @@ public final class LossMeasurement {
     public static Optional<Command.RecordLoss> due(
             MasterHistory history, RegisteredCluster cluster, ClusterView view, ClusterView probes) {
         ProbeResult master = view.get(cluster.master().address());
-        return cluster.roles().all(RoleState.Flag.REPLACED).stream()
+        return cluster.roles().all(ServerState::isReplaced).stream()
                 .filter(old -> master.writable() && !cluster.isChangingMaster())
                 .filter(old -> view.isReachable(old)
                         && !view.get(old).writable()

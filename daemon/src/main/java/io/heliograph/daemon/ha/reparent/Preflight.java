@@ -1,7 +1,6 @@
 package io.heliograph.daemon.ha.reparent;
 
 import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Flavor;
@@ -11,25 +10,26 @@ import io.heliograph.daemon.db.Prerequisite.Use;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.PreflightText;
-import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.Candidates.Candidate;
+import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.plan.Ranking;
 import io.heliograph.daemon.ha.plan.Request;
-import io.heliograph.daemon.ha.topology.Durability;
+import io.heliograph.daemon.ha.plan.Situation;
+import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.daemon.ha.topology.Prerequisites;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.ServerNames;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -57,6 +57,9 @@ public final class Preflight {
     private final HostPort from;
 
     private final long millis;
+    /** Null for a switchover. */
+    private final @Nullable FailoverPlan plan;
+
     private final @Nullable HostPort candidate;
     private final List<Blocker> blockers = new ArrayList<>();
 
@@ -82,9 +85,11 @@ public final class Preflight {
         this.from = cluster.master().address();
         this.statuses = Outcome.successes(outcomes);
         this.view = Replicas.view(cluster, ClusterView.Basis.PREFLIGHT, names.apply(statuses), outcomes, probedMaster);
-        statuses.keySet().removeIf(server -> Replicas.isOutOfServiceNonMember(cluster, server));
+        statuses.keySet().removeIf(server -> Replicas.isWithdrawn(cluster, server));
         this.candidates = candidatesFor(request.withCandidate(null));
-        this.candidate = request.candidate() == null ? bestCandidate() : request.candidate();
+        this.plan = request.isFailover() ? planFailover() : null;
+        this.candidate =
+                request.candidate() != null ? request.candidate() : plan != null ? plan.candidate() : bestCandidate();
         check(candidate);
     }
 
@@ -110,7 +115,7 @@ public final class Preflight {
                     .flatMap(replica -> replica.blockers().stream())
                     .forEach(each -> warnings.add(PreflightText.overridden(to, each.message())));
         }
-        if (isLossUnknown()) {
+        if (plan != null && plan.loss().isUnknown()) {
             warnings.add(PreflightText.LOSS_UNKNOWN);
         }
         if (discardsRelayLog(to)) {
@@ -140,7 +145,7 @@ public final class Preflight {
         if (to == null) {
 
             blockers.add(new Blocker(
-                    Kind.NO_CANDIDATE, null, PreflightText.NO_CANDIDATE, request.isFailover() ? forceCommand() : ""));
+                    Kind.NO_CANDIDATE, null, PreflightText.NO_CANDIDATE, plan == null ? "" : forceCommand(plan)));
             candidates.all().forEach(this::checkReplica);
         } else {
             checkCandidate(to);
@@ -151,8 +156,8 @@ public final class Preflight {
             }
         }
 
-        if (request.isFailover() && !request.isForced()) {
-            checkNothingIsLost(to);
+        if (plan != null) {
+            checkPlan(plan);
         }
     }
 
@@ -170,16 +175,10 @@ public final class Preflight {
      * The forced failover that would have a candidate; empty if there is none. It overrides more for a server that it
      * names.
      */
-    private String forceCommand() {
-        if (!candidatesFor(Request.failover(null, true, "")).eligible().isEmpty()) {
-            return Commands.forceFailover(cluster.alias(), null);
-        }
-        return candidates.all().stream()
-                .filter(each -> candidates.canBeForced(each.server()))
-                .min(Comparator.comparing((Candidate each) -> !candidates.canUseRelayLogOf(each.server()))
-                        .thenComparing(each -> each.has(Kind.NO_PROMOTE)))
-                .map(each -> Commands.forceFailover(cluster.alias(), each.server()))
-                .orElse("");
+    private String forceCommand(FailoverPlan failover) {
+        return candidatesFor(Request.failover(null, true, "")).eligible().isEmpty()
+                ? failover.forceAnyReplica()
+                : failover.force(null);
     }
 
     /** Records a blocker of the whole cluster, unless the request ignores it. */
@@ -289,7 +288,7 @@ public final class Preflight {
         statuses.forEach((server, status) -> {
             if (!server.equals(candidate)
                     && !status.sources().isEmpty()
-                    && !cluster.roles().has(server, RoleState.Flag.ERRANT)
+                    && !cluster.roles().of(server).isDiverged()
                     && status.needsAnyOf(purged)) {
                 block(Kind.PURGED_TRANSACTIONS, server, PreflightText.needsPurged(server, candidate));
             }
@@ -298,124 +297,45 @@ public final class Preflight {
 
     // ---- data loss
 
-    /** Whether neither the master nor the semi-sync set can prove that a failover keeps every acknowledged write. */
-    private boolean isLossUnknown() {
-        return request.isFailover()
-                && !Durability.isMasterIntact(cluster, view)
-                && !Replicas.haveEveryAcknowledgedWrite(cluster, view);
-    }
-
-    /** A failover without {@code --force} keeps every transaction that a replica has, or may have. */
-    private void checkNothingIsLost(@Nullable HostPort to) {
-        boolean mayReplaceMaster = blockers.stream().noneMatch(each -> each.kind() == Kind.MASTER_REACHABLE);
-        Replicas.rival(cluster, view, server -> false)
-                .map(rival -> rival.command().isEmpty() && mayReplaceMaster
-                        ? new Blocker(
-                                rival.kind(),
-                                rival.server(),
-                                rival.message(),
-                                Commands.forceFailover(cluster.alias(), null))
-                        : rival)
-                .ifPresent(blockers::add);
-        if (cluster.policy().isLossless() && !cluster.roles().isProtected() && isLossUnknown()) {
-            blockers.add(new Blocker(
-                    Kind.POSSIBLE_DATA_LOSS,
-                    from,
-                    PreflightText.unprotected(from),
-                    Commands.forceFailover(cluster.alias(), to)));
-        }
-        for (HostPort member : cluster.roles().isProtected() && isLossUnknown()
-                ? cluster.roles().members()
-                : List.<HostPort>of()) {
-            if (view.isReachable(member) && !Replicas.isVerified(cluster, member, view)) {
-                blockers.add(new Blocker(
-                        Kind.POSSIBLE_DATA_LOSS,
-                        member,
-                        ReadinessText.mayHaveDiscardedWrites(member),
-                        Commands.forceFailover(cluster.alias(), to)));
-            }
-        }
-        // the CLI names the best candidate, too, once the operator has confirmed it
-        boolean isBest = Objects.equals(to, bestCandidate());
-        for (HostPort server : monitored) {
-            if (Replicas.isOutOfServiceNonMember(cluster, server)) {
-                continue;
-            }
-            if (cluster.roles().has(server, RoleState.Flag.ERRANT) && hasNoLaterWrites(server)) {
-                continue; // no master has had its errant transactions since, and it keeps them
-            }
-            boolean isExempt = server.equals(from) || server.equals(to) || hasNoLaterWrites(server);
-            if (!statuses.containsKey(server) && !isExempt) {
-                block(Kind.POSSIBLE_DATA_LOSS, server, PreflightText.unreachableMayHaveMore(server));
-            }
-            if (to == null
-                    || !view.isReachable(to)
-                    || !view.isReachable(server)
-                    || willHave(to, server)
-                    || isAheadOnlyByOwnWrites(server, to)) {
-                continue;
-            }
-            if (!isBest
-                    || view.reachable().stream()
-                            .noneMatch(donor -> candidates.canPassOn(donor) && willHave(donor, server))) {
-                blockers.add(new Blocker(
-                        Kind.POSSIBLE_DATA_LOSS,
-                        server,
-                        PreflightText.hasMoreThanCandidate(server, to, isBest),
-                        Commands.forceFailover(cluster.alias(), to)));
-            }
-        }
-    }
-
-    /**
-     * Whether a server outside the master's replication tree is ahead only by its own writes. It keeps them, and the
-     * master never had them.
-     */
-    private boolean isAheadOnlyByOwnWrites(HostPort server, HostPort to) {
-        ServerStatus status = status(server);
-        return candidates.has(server, Kind.WRONG_SOURCE)
-                && !cluster.isReparenting()
-                // a replaced master counts only if it is ERRANT: otherwise, the next master had its writes
-                && (!cluster.roles().has(server, RoleState.Flag.REPLACED)
-                        || cluster.roles().has(server, RoleState.Flag.ERRANT))
-                && status.everOriginated()
-                        .contains(status.retrieved().subtract(status(to).retrieved()));
-    }
-
-    /** Whether the log shows that a server has none of the master's writes alone. */
-    private boolean hasNoLaterWrites(HostPort server) {
-        RoleState roles = cluster.roles();
-        return !roles.has(server, RoleState.Flag.MEMBER)
-                && (roles.isProtected() || (roles.has(server, RoleState.Flag.REPLACED) && !cluster.isReparenting()));
-    }
-
-    /** Whether a replica has the transactions of the other server, or is still receiving them from the master. */
-    private boolean willHave(HostPort replica, HostPort other) {
-        return Replicas.contains(at(replica), at(other))
-                || (view.isReachable(from)
-                        && at(replica).receiving()
-                        && from.equals(at(replica).source()));
-    }
-
-    /**
-     * For a failover, how many transactions were seen on the master or a replica that the candidate has not received.
-     */
+    /** For a failover, how many transactions were seen on the master or a replica that the new master would lack. */
     public long lostTransactions() {
-        HostPort to = candidate;
-        if (to == null || !request.isFailover() || !view.isReachable(to)) {
-            return 0;
+        return plan == null ? 0 : plan.loss().transactions().size();
+    }
+
+    private FailoverPlan planFailover() {
+        DataLoss lastWrites = new DataLoss(
+                Stream.ofNullable(probedMaster)
+                        .map(ProbeResult::history)
+                        .map(seen -> new MasterEvidence.Position(
+                                seen.aliveMillis(), seen.written().position()))
+                        .toList(),
+                0);
+        Situation.Fence fence = view.isReachable(from) ? new Situation.ReadOnly() : new Situation.Unfenced();
+        return FailoverPlan.of(
+                new Situation(
+                        cluster,
+                        view,
+                        new Situation.Proposed(),
+                        fence,
+                        lastWrites,
+                        Candidates.Observations.NONE,
+                        millis),
+                request);
+    }
+
+    /** Adds the blockers of the plan. The operator can force a failover past each of them. */
+    private void checkPlan(FailoverPlan failover) {
+        boolean mayReplaceMaster = blockers.stream().noneMatch(each -> each.kind() == Kind.MASTER_REACHABLE);
+        for (Blocker each : failover.blockers()) {
+            // a missing candidate has its blockers already, one for each replica
+            if (each.kind() != Kind.NO_CANDIDATE) {
+                blockers.add(new Blocker(
+                        each.kind() == Kind.SPLIT_BRAIN ? Kind.SPLIT_BRAIN : Kind.POSSIBLE_DATA_LOSS,
+                        each.server(),
+                        each.message(),
+                        each.command().isEmpty() && mayReplaceMaster ? failover.force(null) : each.command()));
+            }
         }
-        GtidSet seen = probedMaster == null
-                ? GtidSet.NONE
-                : probedMaster.history().written().executed();
-        for (ProbeResult other : view.servers().values()) {
-            seen = seen.union(other.server().retrieved().subtract(other.errant()));
-        }
-        return seen.subtract(
-                        discardsRelayLog(to)
-                                ? at(to).server().executed()
-                                : at(to).server().retrieved())
-                .size();
     }
 
     private ProbeResult at(HostPort server) {
@@ -450,7 +370,7 @@ public final class Preflight {
                                         .toList()
                                 : List.of(),
                         Replicas.runningReceivers(cluster, view),
-                        Replicas.runningAppliers(view),
+                        Replicas.runningAppliers(cluster, view),
                         ""),
                 request.reason());
         reparent = discardsRelayLog(to) ? reparent.with(Reparent.Fact.DISCARDS_RELAY_LOG) : reparent;
@@ -482,7 +402,7 @@ public final class Preflight {
     }
 
     private void blockWithoutStatus(HostPort server) {
-        if (Replicas.isOutOfServiceNonMember(cluster, server)) {
+        if (Replicas.isWithdrawn(cluster, server)) {
             block(Kind.OUT_OF_SERVICE, server, server + " " + RebuildText.outOfService(cluster.roles(), server));
             return;
         }

@@ -2,17 +2,17 @@ package io.heliograph.daemon.ha.reparent;
 
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.SemiSync;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.Operation;
-import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.explain.TimelineText;
+import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Action;
+import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.roles.Roles;
-import io.heliograph.daemon.ha.topology.Durability;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -80,32 +80,19 @@ final class Promotion {
     }
 
     /**
-     * The new master may have accepted writes between two probes, and then crashed and truncated them. If it accepted
-     * writes again, it would reuse those GTIDs, and a replica that has them would differ unnoticed.
+     * The new master may have accepted writes between two probes, and then crashed and lost them. Without automatic
+     * failover, the log does not show its restart, so only a replica that has them is evidence.
      */
     private List<Action> checkForLostTransactions() {
-        if (Durability.mayHaveLostCommits(cluster, round.view())
-                && cluster.policy().isAutomatic()) {
-            return Action.await(
-                    master, ServerClauses.MAY_HAVE_LOST_COMMITS, Commands.forceFailover(cluster.alias(), null));
-        }
-        ServerStatus status = round.at(master).server();
-        return round.servers().stream()
-                .filter(server -> reparent.kind() != Reparent.Kind.FORCED_FAILOVER
-                        && master.equals(round.at(server).source())
-                        && !cluster.roles().has(server, Flag.ERRANT))
-                .filter(server -> !status.allTransactions()
-                        .contains(round.at(server)
-                                .server()
-                                .retrieved()
-                                .subtract(round.at(server).errant())
-                                .of(status.id())))
-                .findFirst()
-                .map(server -> Action.await(
+        return FailoverPlan.blockerOfResuming(cluster, round.view()).stream()
+                .filter(blocker -> cluster.policy().isAutomatic() || !master.equals(blocker.server()))
+                .<Action>map(blocker -> new Action.Wait(new Blocker(
+                        Blocker.Kind.WAITING,
                         master,
-                        ServerClauses.hasLostWhatItSent(server),
-                        Commands.forceFailover(cluster.alias(), server)))
-                .orElse(List.of());
+                        blocker.message(),
+                        Commands.forceFailover(
+                                cluster.alias(), master.equals(blocker.server()) ? null : blocker.server()))))
+                .toList();
     }
 
     /** The old master of a failover can return at any moment. */
@@ -155,7 +142,7 @@ final class Promotion {
      * being repointed.
      */
     private boolean isAnyServerBusy() {
-        return cluster.roles().all(Flag.REJOIN).stream()
+        return cluster.roles().all(ServerState::mustRejoin).stream()
                 .anyMatch(server -> round.at(server).state() == ProbeResult.State.UNREACHABLE
                         && round.probes().isReachable(server));
     }
@@ -195,12 +182,15 @@ final class Promotion {
         ProbeResult replica = round.at(server);
         if (cluster.roles().isOutOfService(server)) {
             return Optional.of(TimelineText.OUT_OF_SERVICE);
-        } else if (cluster.roles().has(server, Flag.ERRANT)) {
+        } else if (cluster.roles().of(server).isDiverged()
+                && !cluster.roles().of(server).mustRejoin()
+                && (cluster.roles().of(server).isReplaced()
+                        || !Replicas.isDownstreamOf(server, master, round.view()))) {
             return Optional.of(TimelineText.NOT_REPOINTED_ERRANT);
         } else if (!replica.isReachable()) {
             return Optional.of(
-                    cluster.roles().has(server, Flag.REJOIN) ? TimelineText.REPOINTED_ON_RETURN : "unreachable");
-        } else if (cluster.roles().has(server, Flag.NEEDS_PURGED)) {
+                    cluster.roles().of(server).mustRejoin() ? TimelineText.REPOINTED_ON_RETURN : "unreachable");
+        } else if (cluster.roles().of(server).needsPurged()) {
             return Optional.of(TimelineText.repointedAfterPurged(master));
         } else if (!Replicas.isDownstreamOf(server, master, round.view())) {
             return Optional.of(TimelineText.NOT_REPOINTED);

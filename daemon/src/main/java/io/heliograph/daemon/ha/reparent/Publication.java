@@ -3,18 +3,19 @@ package io.heliograph.daemon.ha.reparent;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.RoleState.Protection;
 import io.heliograph.command.SemiSync;
-import io.heliograph.command.Step;
-import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.explain.RebuildText;
+import io.heliograph.command.ServerState;
+import io.heliograph.command.ServerState.NoLossProof;
+import io.heliograph.command.ServerState.Replacement;
+import io.heliograph.command.Verdict;
 import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.rebuild.AutoRebuild;
+import io.heliograph.daemon.ha.roles.Rejoining;
+import io.heliograph.daemon.ha.roles.ReplicaRole;
 import io.heliograph.daemon.ha.roles.Roles;
 import io.heliograph.daemon.ha.roles.SemiSyncSet;
+import io.heliograph.daemon.ha.roles.Verdicts;
 import io.heliograph.daemon.ha.topology.Durability;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
@@ -50,17 +51,20 @@ final class Publication {
     private RoleState roles() {
         RoleState next = cluster.roles();
         if (master.equals(old) && !reparent.isFailover()) {
-            return next.with(master, Flag.ENABLE_EVENTS); // a switchover has changed no other server yet
+            return next.withMasterState(
+                    its -> its.withEventsToEnable(true)); // a switchover has changed no other server yet
         }
         for (HostPort server : round.view().reachable()) {
-            next = server.equals(old) ? next : Roles.noteProcess(cluster, next, server, round.at(server));
+            next = server.equals(old) ? next : ReplicaRole.noteProcess(cluster, next, server, round.at(server));
         }
-        next = master.equals(old) ? next : withReplacedMaster(next);
+        next = master.equals(old)
+                ? Verdicts.withResumedMaster(next, round.now().millis())
+                : withVerdicts(withReplacedMaster(next));
         for (HostPort server : round.servers()) {
             if (mustRejoin(next, server)) {
-                next = next.without(server, Flag.ERRANT).with(server, Flag.REJOIN);
+                next = next.with(server, its -> its.withRejoin(true));
                 if (round.isReachable(server)) {
-                    next = Roles.withThreadsToStart(next, server, round.at(server));
+                    next = Rejoining.withThreadsToStart(next, server, round.at(server));
                 }
             }
         }
@@ -71,71 +75,13 @@ final class Publication {
         boolean hasLostSemiSync = inherited.requiredAcks() > 0
                 && round.at(master).writable()
                 && !round.at(master).server().isSemiSyncMaster();
-        next = withPossibleDivergence(Roles.withHoldersOfReusedGtids(next, round.at(master)))
-                .with(master, Flag.ENABLE_EVENTS)
-                .set(
-                        master,
-                        (mayBlockCommits || hasLostSemiSync)
-                                && !cluster.policy().isLossless(),
-                        Flag.ENABLE_SEMI_SYNC);
+        next = next.withMasterState(its -> its.withEventsToEnable(true)
+                .withSemiSyncToEnable((mayBlockCommits || hasLostSemiSync)
+                        && !cluster.policy().isLossless()));
         next = Durability.withMasterProcess(
                 cluster, next, master, round.at(master).server());
         next = next.protection() == Protection.RELEASING_COMMITS ? next.with(Protection.UNPROTECTED) : next;
         return cluster.policy().isLossless() && !master.equals(old) ? withSemiSyncSet(next) : next;
-    }
-
-    /**
-     * A master that has lost transactions reuses their GTIDs. A replica that has the lost ones would then skip the new
-     * ones, and show no sign of it.
-     */
-    private RoleState withPossibleDivergence(RoleState state) {
-        ServerStatus status = round.at(master).server();
-        // a leader that has just started never saw the master before its restart, and relies on what its peers saw
-        GtidSet written = round.probes().get(old).history().written().position();
-        RoleState next = state;
-        for (HostPort server : round.servers()) {
-            ServerHistory history = round.probes().get(server).history();
-            GtidSet lost = round.loss()
-                    .transactions(status)
-                    .union(written.union(history.received().position()).subtract(status.executed()))
-                    .of(status.id());
-            if (master.equals(old) && Replicas.isOutOfServiceNonMember(cluster, server)) {
-                GtidSet received =
-                        round.view().actual(server).server().retrieved().of(status.id());
-                next = lost.isEmpty() && status.hasLogged(received) ? next : withDivergedRecipient(next, server);
-            } else {
-                boolean mayHaveReceivedLost = master.equals(old)
-                        && !lost.isEmpty()
-                        && !round.isReachable(server)
-                        && !state.has(server, Flag.REPLACED)
-                        && history.hasReplicatedUntilEndOf(
-                                round.probes().get(old).history());
-                next = !round.view().isSecondAddress(server)
-                                && (mayHaveReceivedLost || hasTransactionsLostByMaster(server))
-                        ? next.with(server, Flag.MAY_HAVE_DIVERGED)
-                        : next;
-            }
-        }
-        return next;
-    }
-
-    /** The master can have lost them long ago, before it was replaced and rejoined. */
-    private boolean hasTransactionsLostByMaster(HostPort server) {
-        ServerStatus status = round.at(master).server();
-        ServerStatus known = round.isReachable(server)
-                ? round.at(server).server()
-                : round.probes().get(server).history().received();
-        // those that a rebuild has erased there are recorded already, so that they can be saved
-        GtidSet recorded = GtidSet.parse(cluster.roles().of(server).ambiguousGtids());
-        return !server.equals(master)
-                && !cluster.roles().isOutOfService(server)
-                && !status.hasLogged(known.retrieved().of(status.id()).subtract(recorded));
-    }
-
-    /** A failover does not wait for the transactions of a server that is being rebuilt. */
-    private RoleState withDivergedRecipient(RoleState state, HostPort server) {
-        return state.with(server, Flag.MAY_HAVE_DIVERGED)
-                .withEndedRebuild(server, round.step(Step.Type.FAILED, RebuildText.MASTER_HAS_LOST));
     }
 
     /**
@@ -146,20 +92,19 @@ final class Publication {
         boolean isReadOnly = round.isReachable(old) && !round.at(old).writable();
         boolean isLossless = isLosslessFailover();
         RoleState next = state.withMaster(old, master);
-        for (HostPort earlier : state.all(Flag.NO_ACKNOWLEDGED_LOSS)) {
-            // keep the flag only after a switchover or lossless failover: other changes can lose acknowledged writes
-            next = next.set(
-                    earlier,
-                    !earlier.equals(master) && (isLossless || !reparent.isFailover()),
-                    Flag.NO_ACKNOWLEDGED_LOSS);
+        for (HostPort earlier : state.all(ServerState::hasNoAcknowledgedLoss)) {
+            // keep the proof only after a switchover or lossless failover: other changes can lose acknowledged writes
+            if (!earlier.equals(master) && (isLossless || !reparent.isFailover())) {
+                next = next.with(earlier, its -> its.with(state.of(earlier).noLossProof()));
+            }
         }
         next = isLossless ? withUnacknowledgedOnRecipients(next) : next;
         for (HostPort address : Stream.concat(Stream.of(old), round.attempt().addressesOfOldMaster.stream())
                 .toList()) {
-            next = next.with(address, Flag.REPLACED, Flag.REJOIN, Flag.START_RECEIVER, Flag.START_APPLIER)
-                    .set(address, !isReadOnly, Flag.UNFENCED)
-                    .withRunId(address, runIdOfOldMaster())
-                    .set(address, isLossless, Flag.NO_ACKNOWLEDGED_LOSS);
+            next = next.with(address, its -> its.with(isReadOnly ? Replacement.FENCED : Replacement.UNFENCED)
+                    .rejoining()
+                    .withRunId(runIdOfOldMaster())
+                    .with(isLossless ? new NoLossProof.UntilFenced(false) : NoLossProof.UNPROVEN));
             // an earlier failure must not count against the automatic rebuild
             next = AutoRebuild.hasNoUnfinishedRebuild(next, address) ? next : next.withRebuild(address, null);
         }
@@ -173,7 +118,8 @@ final class Publication {
     private boolean isLosslessFailover() {
         RoleState roles = cluster.roles();
         return reparent.isFailover()
-                && new LossReport(round).isProvenLossless()
+                && cluster.policy().isLossless()
+                && round.plan().loss().isNone()
                 && (runIdOfOldMaster().equals(roles.of(old).runId()) || hasOldMasterRestartedUnused());
     }
 
@@ -186,8 +132,8 @@ final class Publication {
     }
 
     /**
-     * A server that is catching up can have received commits that no member has. The next attempt of its rebuild may
-     * erase them.
+     * A server that is catching up can have received commits that no semi-sync replica has. The next attempt of its
+     * rebuild may erase them.
      */
     private RoleState withUnacknowledgedOnRecipients(RoleState state) {
         RoleState next = state;
@@ -196,8 +142,10 @@ final class Publication {
             if (!state.isHeldByRebuild(server)
                     && copy.isReachable()
                     && copy.errant().isEmpty()) {
-                next = next.with(server, Flag.NO_ACKNOWLEDGED_LOSS)
-                        .withFencedGtids(server, copy.server().allTransactions().toString());
+                next = next.with(
+                        server,
+                        its -> its.with(new NoLossProof.Proven(
+                                copy.server().allTransactions().toString())));
             }
         }
         return next;
@@ -231,11 +179,11 @@ final class Publication {
         // a switchover does not wait for the reads of third servers
         ProbeResult last =
                 round.isReachable(server) ? round.at(server) : round.probes().get(server);
-        if (state.has(server, Flag.ERRANT)) {
-            return old.equals(last.source());
+        if (state.of(server).isDiverged() && state.of(server).isReplaced()) {
+            return false;
         }
         boolean isDetached = last.isReachable() && last.source() == null && !last.writable();
-        return !isDetached || state.has(server, Flag.REPLACED) || state.has(server, Flag.REJOIN);
+        return !isDetached || state.of(server).isReplaced() || state.of(server).mustRejoin();
     }
 
     /**
@@ -245,17 +193,18 @@ final class Publication {
      */
     private RoleState withSemiSyncSet(RoleState state) {
         if (!reparent.isFailover()) {
-            return state.with(old, Flag.MEMBER)
+            return state.with(old, its -> its.inSemiSyncSet(true))
                     .with(cluster.roles().isProtected() ? Protection.PROTECTED : Protection.UNPROTECTED);
         }
         RoleState next = state;
         for (HostPort server : round.servers()) {
-            boolean isMember =
+            boolean isInSet =
                     !server.equals(master) && (mayAcknowledge(state, server) || willAcknowledge(state, server));
-            next = next.set(server, isMember, Flag.MEMBER).without(server, Flag.UNVERIFIED);
+            next = next.with(server, its -> its.inSemiSyncSet(isInSet).withVerified(true));
         }
-        boolean lacksAcks = next.members().stream().filter(round::isReachable).count()
-                < cluster.policy().semiSync().requiredAcks();
+        boolean lacksAcks =
+                next.semiSyncSet().stream().filter(round::isReachable).count()
+                        < cluster.policy().semiSync().requiredAcks();
         return lacksAcks && !cluster.policy().isStrict() ? next.with(Protection.COMMITTING_ALONE) : next;
     }
 
@@ -271,17 +220,27 @@ final class Publication {
         ProbeResult replica = round.at(server);
         return replica.isReachable()
                 && !state.isOutOfService(server)
-                && state.has(server, Flag.REJOIN)
-                && state.has(server, Flag.START_RECEIVER)
-                && Replicas.contains(round.at(master), replica)
-                && replica.server().ownMissingFrom(round.at(master).server()).isEmpty()
+                && state.of(server).mustRejoin()
+                && state.of(server).startsReceiver()
+                && state.of(server).verdict() instanceof Verdict.Consistent
                 && !round.roles().needsPurged(server, master)
-                && (state.has(server, Flag.MEMBER)
+                && (state.of(server).isInSemiSyncSet()
                         || SemiSyncSet.isAdmissible(
                                 cluster,
                                 state,
                                 server,
                                 round.view(),
                                 round.now().millis()));
+    }
+
+    private RoleState withVerdicts(RoleState state) {
+        return reparent.isFailover()
+                ? Verdicts.afterFailover(
+                        state,
+                        cluster,
+                        round.view(),
+                        master,
+                        round.plan().loss().transactions())
+                : Verdicts.afterSwitchover(state, cluster, round.view(), master);
     }
 }

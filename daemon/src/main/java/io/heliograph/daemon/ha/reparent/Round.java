@@ -4,12 +4,15 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.plan.Request;
+import io.heliograph.daemon.ha.plan.Situation;
 import io.heliograph.daemon.ha.roles.Roles;
 import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.daemon.ha.topology.Replicas;
@@ -18,8 +21,11 @@ import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The input of the rules for one round of a running reparent. Every action is idempotent, and the phase is in the log,
@@ -42,9 +48,13 @@ public record Round(
         boolean isMasterDead,
         Now now) {
 
+    /** An applier that has applied nothing of its relay log for this long counts as blocked. */
+    private static final Duration BLOCKED_APPLIER_DELAY = Duration.ofSeconds(2);
+
     /** Returns the actions that are due. */
     public List<Action> next() {
         attempt.resumeClock(now.monotonic());
+        view().reachable().forEach(server -> attempt.recordProgress(server, sample.with(at(server))));
         List<Action> reconciling = roles.next();
         if (reconciling.stream().anyMatch(Action.CommitRoles.class::isInstance)) {
             return reconciling;
@@ -66,15 +76,51 @@ public record Round(
         return sample.value();
     }
 
-    /** The replicas as the request that began the reparent sees them. */
-    Candidates candidates() {
+    /** The plan of the running failover, by this round's reads. */
+    FailoverPlan plan() {
         Request request = Request.of(reparent());
-        return Candidates.forRequest(
-                cluster,
-                view(),
-                request,
-                request.isAutomatic() ? attempt.observations : Candidates.Observations.NONE,
-                now.millis());
+        Situation.Running stage = new Situation.Running(
+                reparent(),
+                attempt.elapsed(now.monotonic()),
+                view().reachable().stream().filter(this::isApplierBlocked).collect(Collectors.toSet()));
+        return FailoverPlan.of(
+                new Situation(
+                        cluster,
+                        view(),
+                        stage,
+                        fence(),
+                        loss,
+                        request.isAutomatic() ? attempt.observations : Candidates.Observations.NONE,
+                        now.millis()),
+                request);
+    }
+
+    private boolean isApplierBlocked(HostPort server) {
+        return attempt.stalledFor(server, sample.sent())
+                .filter(stalled -> stalled.compareTo(BLOCKED_APPLIER_DELAY) >= 0 || hasTakenLongerThan(Attempt.TIMEOUT))
+                .isPresent();
+    }
+
+    /** The earliest proof that the old master accepts no writes, unless a probe has contradicted it since. */
+    Situation.Fence fence() {
+        HostPort old = reparent().from();
+        if (isReachable(old)) {
+            boolean isReadOnly = !at(old).writable()
+                    && !attempt.hasPrivilegedUsers
+                    && attempt.errorOf(old).isEmpty()
+                    && !probes.get(old).bypassesReadOnly();
+            return isReadOnly ? new Situation.ReadOnly() : new Situation.Unfenced();
+        }
+        Moment moment = now.monotonic();
+        Stream<Situation.Stopped> byHook = attempt.hooks().fencedAt(reparent(), moment).stream()
+                .map(at -> new Situation.Stopped(moment.since(at).toMillis(), TimelineText.FENCED_BY_HOOK));
+        Stream<Situation.Stopped> byPort = Stream.ofNullable(attempt.refusingSince)
+                .map(at -> new Situation.Stopped(moment.since(at).toMillis(), TimelineText.portRefused(old)));
+        return Stream.concat(byHook, byPort)
+                .filter(stopped -> loss.positions().stream().allMatch(seen -> seen.ageMillis() >= stopped.ageMillis()))
+                .max(Comparator.comparingLong(Situation.Stopped::ageMillis))
+                .map(Situation.Fence.class::cast)
+                .orElse(new Situation.Unfenced());
     }
 
     List<HostPort> servers() {

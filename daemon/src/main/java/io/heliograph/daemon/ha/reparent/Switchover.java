@@ -67,7 +67,11 @@ final class Switchover {
             return Action.await(round.isReachable(master) ? candidate : master, ServerClauses.UNREACHABLE, abort());
         }
         // checked in every round: the candidate can inherit them from an intermediate master at any time
-        GtidSet errant = round.at(candidate).errant();
+        // an entry that only MariaDB's history has is a blocker of the preflight, which the operator can ignore
+        GtidSet errant = round.at(candidate)
+                .server()
+                .retrieved()
+                .intersection(round.at(candidate).errant());
         if (errant.isEmpty()) {
             return List.of();
         }

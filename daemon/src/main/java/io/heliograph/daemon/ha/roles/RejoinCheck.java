@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.roles;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.DivergenceText;
 import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.explain.RebuildText;
@@ -11,7 +12,7 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.topology.ErrantTransactions;
+import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.Optional;
@@ -64,13 +65,18 @@ public final class RejoinCheck {
                     server,
                     status.replicationBlockers().get(0));
         }
-        GtidSet errant = status.retrieved()
-                .subtract(view.get(master).server().executed())
-                .union(ErrantTransactions.ambiguousOn(cluster.roles(), server, status));
+        Divergence.Difference difference = Divergence.of(cluster, view).differenceOf(server);
+        GtidSet errant = difference.errant();
         if (!errant.isEmpty()) {
             return blocker(Kind.ERRANT_TRANSACTIONS, server, ServerClauses.cannotRejoin(master, errant));
         }
-        GtidSet own = status.ownMissingFrom(view.get(master).server());
+        String accept = Commands.acceptServer(cluster.alias(), server);
+        if (!difference.suspect().isEmpty()
+                || cluster.roles().of(server).verdict().hasUnknownData()) {
+            return Optional.of(new Blocker(
+                    Kind.ERRANT_TRANSACTIONS, server, server + " " + DivergenceText.MUST_BE_ACCEPTED, accept));
+        }
+        GtidSet own = difference.skipped();
         return own.isEmpty()
                 ? Optional.empty()
                 : Optional.of(new Blocker(

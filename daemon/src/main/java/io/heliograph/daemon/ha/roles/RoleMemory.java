@@ -1,7 +1,7 @@
 package io.heliograph.daemon.ha.roles;
 
 import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
@@ -65,8 +65,10 @@ public final class RoleMemory {
         private final Map<HostPort, Moment> rejoiningSince = new HashMap<>();
         private final Map<HostPort, Restart> restarts = new HashMap<>();
         private final Map<HostPort, ServerStatus> lastRead = new HashMap<>();
+        private final Map<HostPort, ServerStatus> previousRead = new HashMap<>();
         private final Deque<Sample<GtidSet>> positions = new ArrayDeque<>();
         private final Streak receivedCommitsHang = new Streak();
+        private List<HostPort> diverged = List.of();
         private SemiSyncSet.@Nullable Claim claim;
         private @Nullable GtidSet marker;
         private @Nullable Moment markerHungAt;
@@ -151,12 +153,19 @@ public final class RoleMemory {
     public void observeRound(RegisteredCluster cluster, Sample<ClusterView> reads, ClusterView probes, Now now) {
         ClusterView view = reads.value();
         RoleState state = cluster.roles();
-        work.startedReceivers.retainAll(state.all(Flag.START_RECEIVER));
-        work.startedAppliers.retainAll(state.all(Flag.START_APPLIER));
-        work.rejoiningSince.keySet().retainAll(state.all(Flag.REJOIN));
+        work.startedReceivers.retainAll(state.all(ServerState::startsReceiver));
+        work.startedAppliers.retainAll(state.all(ServerState::startsApplier));
+        work.rejoiningSince.keySet().retainAll(state.all(ServerState::mustRejoin));
+        work.previousRead.putAll(work.lastRead);
+        // this round's reads can predate the repair that the operator has just acknowledged
+        work.previousRead
+                .keySet()
+                .removeIf(server ->
+                        work.diverged.contains(server) && !state.of(server).isDiverged());
+        work.diverged = state.all(ServerState::isDiverged);
         for (HostPort server : view.reachable()) {
             work.lastRead.put(server, view.get(server).server());
-            if (state.has(server, Flag.REJOIN)) {
+            if (state.of(server).mustRejoin()) {
                 work.rejoiningSince.putIfAbsent(server, reads.received());
             }
         }
@@ -302,6 +311,11 @@ public final class RoleMemory {
      */
     boolean hasStartedReceiver(HostPort server) {
         return work.startedReceivers.contains(server);
+    }
+
+    /** The last locked read before this round; {@link ServerStatus#UNKNOWN} for none. */
+    ServerStatus previousRead(HostPort server) {
+        return work.previousRead.getOrDefault(server, ServerStatus.UNKNOWN);
     }
 
     boolean runsEvents(HostPort server) {

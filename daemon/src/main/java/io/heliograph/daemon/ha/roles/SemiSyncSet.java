@@ -2,8 +2,8 @@ package io.heliograph.daemon.ha.roles;
 
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.RoleState.Protection;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Operation.Acks;
@@ -27,13 +27,13 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li><b>Enter:</b> the log first, the ACKs second.
- *   <li><b>Leave:</b> first a proof that the server sends no more ACKs; then enough other members receive a marker
- *       transaction that was written after that proof; the log last. So no server leaves while the master is
+ *   <li><b>Leave:</b> first a proof that the server sends no more ACKs; then enough other semi-sync replicas receive a
+ *       marker transaction that was written after that proof; the log last. So no server leaves while the master is
  *       unreachable.
  *   <li><b>Commit alone:</b> the log first, then semi-sync goes off. The master's own timeout stays a day, so that a
  *       master which the leader cannot reach always blocks.
- *   <li><b>Protect:</b> semi-sync is enabled, enough members receive a marker, and with it every earlier commit; the
- *       log last.
+ *   <li><b>Protect:</b> semi-sync is enabled, enough semi-sync replicas receive a marker, and with it every earlier
+ *       commit; the log last.
  * </ul>
  */
 public final class SemiSyncSet {
@@ -42,8 +42,8 @@ public final class SemiSyncSet {
      * What was true before a marker was written, and what its arrival therefore proves.
      *
      * @param version of the {@link RoleState}
-     * @param protects whether every later commit waits for the ACKs of members
-     * @param leaving members that send no ACKs
+     * @param protects whether every later commit waits for the ACKs of semi-sync replicas
+     * @param leaving semi-sync replicas that send no ACKs
      */
     record Claim(long version, boolean protects, List<HostPort> leaving) {}
 
@@ -77,37 +77,39 @@ public final class SemiSyncSet {
      *
      * @param mayRejoin whether a server that is to be repointed can be repointed now
      */
-    RoleState withMembers(RoleState current, Predicate<HostPort> mayRejoin) {
+    RoleState withAdmitted(RoleState current, Predicate<HostPort> mayRejoin) {
         RoleState next = current;
         for (HostPort server : policy.isLossless() ? replicas().toList() : List.<HostPort>of()) {
             ProbeResult replica = view.get(server);
-            next = next.without(server, Flag.DECLARED_STOPPED);
-            next = isDirect(server) ? next.withFormerSources(server, List.of()) : next;
-            boolean willReceive = next.has(server, Flag.REJOIN)
-                    ? next.has(server, Flag.START_RECEIVER) && mayRejoin.test(server)
+            next = next.with(server, its -> its.withDeclaredStopped(false));
+            next = isDirect(server) ? next.with(server, its -> its.withFormerSources(List.of())) : next;
+            boolean willReceive = next.of(server).mustRejoin()
+                    ? next.of(server).startsReceiver() && mayRejoin.test(server)
                     : isDirect(server) && replica.server().isReplicating();
-            if (next.has(server, Flag.MEMBER)) {
+            if (next.of(server).isInSemiSyncSet()) {
                 continue;
             }
             if (isDirect(server) && replica.server().maySendAcks()) {
-                // a non-member that sends ACKs can have the only copy of a write: add it, and end the protection
-                next = next.with(server, Flag.MEMBER, Flag.UNVERIFIED).unprotected();
+                // a replica outside the set that sends ACKs can have the only copy of a write: add it, and end the
+                // protection
+                next = next.with(server, its -> its.inSemiSyncSet(true).withVerified(false))
+                        .unprotected();
             } else if (willReceive && isAdmissible(cluster, next, server, view, now.millis())) {
-                next = next.with(server, Flag.MEMBER);
+                next = next.with(server, its -> its.inSemiSyncSet(true));
             }
         }
         return withoutSpentDeclarations(withoutIrreplaceableRecipients(next));
     }
 
     /**
-     * A member that is to be rebuilt cannot wait for a marker that no other member would receive. The protection ends
-     * instead.
+     * A semi-sync replica that is to be rebuilt cannot wait for a marker that no other semi-sync replica would receive.
+     * The protection ends instead.
      */
     private RoleState withoutIrreplaceableRecipients(RoleState current) {
         RoleState next = current;
-        for (HostPort server : state.members()) {
+        for (HostPort server : state.semiSyncSet()) {
             if (state.isHeldByRebuild(server) && hasStoppedAcks(server) && !isEnough(acknowledging())) {
-                next = next.without(server, Flag.MEMBER, Flag.UNVERIFIED).unprotected();
+                next = next.with(server, its -> its.inSemiSyncSet(false)).unprotected();
             }
         }
         return next;
@@ -119,8 +121,10 @@ public final class SemiSyncSet {
     private RoleState withoutSpentDeclarations(RoleState current) {
         RoleState next = current;
         if (source.semiSyncClients() == acknowledging().count()) {
-            for (HostPort server : current.all(Flag.DECLARED_STOPPED)) {
-                next = next.set(server, current.has(server, Flag.MEMBER), Flag.DECLARED_STOPPED);
+            for (HostPort server : current.all(ServerState::isDeclaredStopped)) {
+                next = next.with(
+                        server,
+                        its -> its.withDeclaredStopped(current.of(server).isInSemiSyncSet()));
             }
         }
         return next;
@@ -133,6 +137,7 @@ public final class SemiSyncSet {
         return SemiSyncReplicas.isWanted(cluster, state, server, view, millis)
                 && replica.server().supportsSemiSync()
                 && replica.errant().isEmpty()
+                && !state.of(server).isUnchecked()
                 && !Replicas.isPromoted(replica)
                 && Candidates.hasUsableRelayLog(replica);
     }
@@ -142,12 +147,12 @@ public final class SemiSyncSet {
     }
 
     /**
-     * What the replica side of semi-sync should be on a server. A member that is to leave keeps its ACKs while the
-     * master needs them.
+     * What the replica side of semi-sync should be on a server. A semi-sync replica that is to leave keeps its ACKs
+     * while the master needs them.
      */
     Acks acks(RoleState current, HostPort server) {
         ServerStatus status = view.get(server).server();
-        if (!current.has(server, Flag.MEMBER)) {
+        if (!current.of(server).isInSemiSyncSet()) {
             return Acks.OFF;
         } else if (!status.runId().equals(current.of(server).runId())) {
             return Acks.UNCHANGED; // the log must first learn how the server has started
@@ -166,14 +171,14 @@ public final class SemiSyncSet {
                 || acknowledging().noneMatch(server::equals)
                 || isEnough(acknowledging()
                         .filter(other ->
-                                !other.equals(server) && !current.has(other, Flag.START_RECEIVER) && keepsUp(other)));
+                                !other.equals(server) && !current.of(other).startsReceiver() && keepsUp(other)));
     }
 
     // ---- leaving
 
     /**
-     * Whether there is proof that a member sends no ACK until it is admitted again. Silence is none: it may still reach
-     * the master.
+     * Whether there is proof that a semi-sync replica sends no ACK until it is admitted again. Silence is none: it may
+     * still reach the master.
      */
     private boolean hasStoppedAcks(HostPort server) {
         ProbeResult actual = view.actual(server);
@@ -182,14 +187,14 @@ public final class SemiSyncSet {
         }
         ProbeResult replica = view.get(server);
         if (replica.isReachable()) {
-            return !state.has(server, Flag.REJOIN)
-                    && !state.has(server, Flag.START_RECEIVER)
+            return !state.of(server).mustRejoin()
+                    && !state.of(server).startsReceiver()
                     && (!isDirect(server) || (!replica.server().maySendAcks() && !isWanted(server)));
         }
         boolean hasEnded = probes.get(server).state() == ProbeResult.State.REFUSING
-                && !state.has(server, Flag.STARTS_WITH_ACKS)
+                && !state.of(server).startsWithAcks()
                 && source.semiSyncClients() == acknowledging().count();
-        return hasEnded || state.has(server, Flag.DECLARED_STOPPED) || view.isSecondAddress(server);
+        return hasEnded || state.of(server).isDeclaredStopped() || view.isSecondAddress(server);
     }
 
     // ---- protection
@@ -199,8 +204,8 @@ public final class SemiSyncSet {
         if (state.protection() == Protection.RELEASING_COMMITS) {
             return hasHungCommits() ? next : next.with(Protection.UNPROTECTED);
         } else if (!policy.isLossless()) {
-            boolean canBlock = source.fencingAcks() > 0 || state.has(master, Flag.ENABLE_SEMI_SYNC);
-            return canBlock ? next : next.without(master, Flag.SEMI_SYNC_LEFT_ON);
+            boolean canBlock = source.fencingAcks() > 0 || state.master().mustEnableSemiSync();
+            return canBlock ? next : next.withMasterState(its -> its.withSemiSyncLeftOn(false));
         } else if (state.protection() == Protection.COMMITTING_ALONE) {
             boolean mayWaitAgain = hasEnoughAcks() && !hasHungCommits() && !memory.hasMarkerJustHung(now.monotonic());
             return mayWaitAgain || policy.isStrict() ? next.with(Protection.UNPROTECTED) : next;
@@ -217,22 +222,22 @@ public final class SemiSyncSet {
         return next.equals(state) ? withMarker() : next;
     }
 
-    /** Applies the {@link Claim} once enough of the members that stay have received its marker. */
+    /** Applies the {@link Claim} once enough of the semi-sync replicas that stay have received its marker. */
     private RoleState withMarker() {
         Claim claim = claim();
         GtidSet marker = memory.marker(claim).orElse(null);
         if (marker == null
                 || !isEnough(replicas()
-                        .filter(server -> state.has(server, Flag.MEMBER)
+                        .filter(server -> state.of(server).isInSemiSyncSet()
                                 && !claim.leaving().contains(server)
                                 && view.get(server).server().retrieved().contains(marker)))) {
             return state;
         }
         RoleState next = claim.protects() ? state.with(Protection.PROTECTED) : state;
-        for (HostPort server : state.members()) {
-            // clear UNVERIFIED on all members: those that received the marker have every earlier write
-            next = next.without(server, Flag.UNVERIFIED)
-                    .set(server, !claim.leaving().contains(server), Flag.MEMBER);
+        for (HostPort server : state.semiSyncSet()) {
+            // verify the whole set: those that received the marker have every earlier write
+            next = next.with(server, its -> its.withVerified(true)
+                    .inSemiSyncSet(!claim.leaving().contains(server)));
         }
         return next;
     }
@@ -243,7 +248,7 @@ public final class SemiSyncSet {
                 state.protection() == Protection.UNPROTECTED
                         && SemiSyncReplicas.waitsForAcks(source, policy)
                         && !SemiSyncReplicas.hasUnknownClients(cluster, view),
-                state.members().stream().filter(this::hasStoppedAcks).toList());
+                state.semiSyncSet().stream().filter(this::hasStoppedAcks).toList());
     }
 
     // ---- operations on the master
@@ -278,7 +283,7 @@ public final class SemiSyncSet {
         Claim claim = claim();
         boolean needsMarker = claim.protects()
                 || !claim.leaving().isEmpty()
-                || !state.all(Flag.UNVERIFIED).isEmpty();
+                || !state.all(ServerState::isUnverified).isEmpty();
         return needsMarker && hasEnoughAcks() && memory.marker(claim).isEmpty()
                 ? Action.run(master, new Operation.WriteMarker())
                 : poll(needsMarker && hasReplicas);
@@ -286,10 +291,10 @@ public final class SemiSyncSet {
 
     private boolean isAboutToSendAcks(HostPort server) {
         ProbeResult replica = view.get(server);
-        return state.has(server, Flag.MEMBER)
+        return state.of(server).isInSemiSyncSet()
                 && replica.isReachable()
-                && !state.has(server, Flag.NEEDS_PURGED)
-                && (state.has(server, Flag.START_RECEIVER)
+                && !state.of(server).needsPurged()
+                && (state.of(server).startsReceiver()
                         || (replica.isConnected() && !replica.server().maySendAcks()));
     }
 
@@ -346,24 +351,24 @@ public final class SemiSyncSet {
     private boolean isSemiSyncOffWithoutReplicas() {
         return !source.isSemiSyncMaster()
                 && !isEnough(replicas()
-                        .filter(server -> state.has(server, Flag.MEMBER)
+                        .filter(server -> state.of(server).isInSemiSyncSet()
                                 && (isAboutToSendAcks(server)
                                         || (isDirect(server) && view.get(server).isConnected()))));
     }
 
     /**
      * False if the missing ACKs may be a fence: an operator or another tool has made a server writable, or has detached
-     * a member.
+     * a semi-sync replica.
      */
     private boolean mayReleaseCommits() {
-        return Replicas.rival(cluster, view, server -> state.has(server, Flag.REPLACED))
+        return Replicas.rival(cluster, view, server -> state.of(server).isReplaced())
                         .isEmpty()
                 && replicas()
-                        .filter(server -> state.has(server, Flag.MEMBER))
+                        .filter(server -> state.of(server).isInSemiSyncSet())
                         .noneMatch(server -> view.get(server).writable()
                                 || !(isDirect(server)
-                                        || state.has(server, Flag.REJOIN)
-                                        || state.has(server, Flag.ERRANT)));
+                                        || state.of(server).mustRejoin()
+                                        || state.of(server).isDiverged()));
     }
 
     /** Whether commits wait for an ACK, and the master's position stands still. */

@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.status;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ConditionText;
@@ -86,7 +87,7 @@ public record Conditions(
             return Stream.ofNullable(diagnosis.ofMaster()).toList();
         }
         List<ActiveCondition> all = new ArrayList<>();
-        List<HostPort> postponed = cluster.roles().all(RoleState.Flag.NEEDS_PURGED);
+        List<HostPort> postponed = cluster.roles().all(ServerState::needsPurged);
         cluster.servers().forEach(server -> ofRebuild(server).ifPresent(all::add));
         postponed.stream()
                 .filter(server -> !cluster.roles().isOutOfService(server))
@@ -113,7 +114,7 @@ public record Conditions(
             unavailableFailover().ifPresent(all::add);
         }
         if ((hasWorkingMaster() || diagnosis.detection().condition() == Condition.WRITES_BLOCKED)
-                && cluster.roles().has(master(), RoleState.Flag.SEMI_SYNC_LEFT_ON)) {
+                && cluster.roles().master().isSemiSyncLeftOn()) {
             all.add(new ActiveCondition(
                     Condition.SEMI_SYNC_LEFT_ON, null, ConditionText.semiSyncLeftOn(cluster.alias(), master()), ""));
         }
@@ -132,7 +133,7 @@ public record Conditions(
             }
         }
         if (cluster.policy().isLossless()) {
-            cluster.roles().all(RoleState.Flag.STARTS_WITH_ACKS).forEach(server -> all.add(acksAtStartup(server)));
+            cluster.roles().all(ServerState::startsWithAcks).forEach(server -> all.add(acksAtStartup(server)));
         }
         return all;
     }
@@ -169,7 +170,7 @@ public record Conditions(
                 && server.equals(diagnosis.detection().server())) {
             return Optional.empty(); // do not advise erasing what may be the master
         }
-        boolean isIncomplete = roles.has(server, RoleState.Flag.INCOMPLETE);
+        boolean isIncomplete = roles.of(server).isIncomplete();
         String message = RebuildText.failed(
                 server,
                 isIncomplete,
@@ -178,8 +179,8 @@ public record Conditions(
                         ? Advice.repeatRebuild(cluster.alias(), server)
                         : Advice.text(Condition.REBUILD_FAILED, cluster.alias(), server));
         return Optional.of(new ActiveCondition(Condition.REBUILD_FAILED, server, message, ""))
-                .filter(failed ->
-                        isIncomplete || (rebuild.plan().isAutomatic() && roles.has(server, RoleState.Flag.REPLACED)));
+                .filter(failed -> isIncomplete
+                        || (rebuild.plan().isAutomatic() && roles.of(server).isReplaced()));
     }
 
     private boolean isExplainedByRebuild(ActiveCondition fault) {
@@ -194,7 +195,7 @@ public record Conditions(
         HostPort server = fault.server();
         if (!cluster.policy().isAutoRebuild() || fault.kind() != Condition.ERRANT_TRANSACTIONS || server == null) {
             return fault;
-        } else if (!cluster.roles().has(server, RoleState.Flag.NO_ACKNOWLEDGED_LOSS)) {
+        } else if (!cluster.roles().of(server).hasNoAcknowledgedLoss()) {
             return fault.withMessage(fault.message() + RebuildText.NOT_AUTOMATIC);
         }
         return AutoRebuild.hasNoUnfinishedRebuild(cluster.roles(), server)

@@ -1,8 +1,7 @@
 package io.heliograph.daemon.ha.status;
 
 import io.heliograph.command.Monitoring;
-import io.heliograph.command.RoleState.Flag;
-import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.Prerequisite;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
@@ -12,7 +11,6 @@ import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.explain.SchemaText;
-import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -20,9 +18,8 @@ import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.roles.RejoinCheck;
-import io.heliograph.daemon.ha.topology.Durability;
-import io.heliograph.daemon.ha.topology.ErrantTransactions;
 import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.daemon.ha.topology.Prerequisites;
 import io.heliograph.daemon.ha.topology.Replicas;
@@ -158,14 +155,14 @@ public record Diagnosis(
             ClusterView view,
             Candidates candidates,
             Function<Detection, ActiveCondition> withAdvice) {
-        boolean isFormerMaster = cluster.roles().has(server, Flag.REPLACED);
+        boolean isFormerMaster = cluster.roles().of(server).isReplaced();
         if (isFormerMaster && view.get(server).bypassesReadOnly()) {
             return Optional.of(
                     new ActiveCondition(Condition.SPLIT_BRAIN, server, ConditionText.bypassesReadOnly(server), "")
                             .withSeverity(Severity.CRITICAL));
         }
         return ClusterHealth.ofOtherWritable(server, cluster.master().address(), view)
-                .or(() -> divergence(server, cluster, view))
+                .or(() -> divergedAndUnreachable(server, cluster, view))
                 .or(() -> candidates
                         .faultOf(server)
                         .map(fault -> new Detection(
@@ -176,50 +173,14 @@ public record Diagnosis(
                 .map(withAdvice);
     }
 
-    /**
-     * For a server whose errant transactions keep it from replicating: they are the cause, and its other faults the
-     * consequences.
-     */
-    private static Optional<Detection> divergence(HostPort server, RegisteredCluster cluster, ClusterView view) {
-        if (!cluster.roles().has(server, Flag.ERRANT) && !isDisconnectedAndAhead(server, cluster, view)) {
-            return Optional.empty();
-        }
-        HostPort master = cluster.master().address();
-        ServerStatus former = view.get(server).server();
-        ServerStatus current = view.get(master).server();
-        GtidSet errant = former.executed()
-                .union(former.everOriginated()) // MariaDB can replicate despite errant transactions
-                .subtract(current.executed())
-                .subtract(former.executed().of(current.id())) // received since the master's last probe
-                .union(ErrantTransactions.ambiguousOn(cluster.roles(), server, former));
-        boolean isKnown = !errant.isEmpty() && view.isReachable(master);
-        // a receiver that has lost the master says nothing about errant transactions
-        boolean hasRejoined = view.rootOf(server).equals(master)
-                || master.equals(view.get(server).source());
-        if (!isKnown && hasRejoined) {
-            return Optional.empty();
-        }
-        GtidSet own = view.isReachable(server) ? former.ownMissingFrom(current) : GtidSet.NONE;
-        if (!isKnown && !own.isEmpty()) {
-            return Optional.of(new Detection(
-                    null,
-                    Condition.ERRANT_TRANSACTIONS,
-                    server + " " + ServerClauses.wouldSkipOwnTransactions(own),
-                    server));
-        }
-        String detail =
-                isKnown ? server + " " + ServerClauses.diverged(master, errant) : ConditionText.notRejoined(server);
-        return Optional.of(new Detection(null, Condition.ERRANT_TRANSACTIONS, detail, server));
-    }
-
-    private static boolean isDisconnectedAndAhead(HostPort server, RegisteredCluster cluster, ClusterView view) {
-        ProbeResult probe = view.get(server);
-        return !probe.isConnected()
-                && !probe.server()
-                        .executed()
-                        .isUnrelatedTo(
-                                view.get(cluster.master().address()).server().executed())
-                && !ErrantTransactions.missingOnMaster(cluster, server, view).isEmpty();
+    /** Starting a diverged old master does not help, so its verdict is shown even while it is down. */
+    private static Optional<Detection> divergedAndUnreachable(
+            HostPort server, RegisteredCluster cluster, ClusterView view) {
+        ServerState recorded = cluster.roles().of(server);
+        return recorded.isDiverged() && recorded.isReplaced() && !view.isReachable(server)
+                ? Optional.of(
+                        new Detection(null, Condition.ERRANT_TRANSACTIONS, ConditionText.notRejoined(server), server))
+                : Optional.empty();
     }
 
     private static ActiveCondition explain(
@@ -237,7 +198,8 @@ public record Diagnosis(
                     condition == Condition.MASTER_UNMONITORED && view.results().anyMatch(ProbeResult::writable);
             return leadsAway ? unmonitored.withSeverity(Severity.CRITICAL) : unmonitored;
         }
-        if (condition == Condition.UNCONFIRMED_PROMOTION && cluster.roles().has(server, Flag.INCOMPLETE)) {
+        if (condition == Condition.UNCONFIRMED_PROMOTION
+                && cluster.roles().of(server).isIncomplete()) {
             // a restored group may not know that its rebuild has finished
             return shown(detection, Advice.acceptBeforePublish(alias, server), "");
         }
@@ -245,7 +207,7 @@ public record Diagnosis(
             return shown(detection, Advice.fill(alias, server), command(cluster, condition, server, view, millis));
         }
         if (mayNeedOnlyRejoin(cluster, condition, server, view)
-                && !cluster.roles().has(server, Flag.NEEDS_PURGED)
+                && !cluster.roles().of(server).needsPurged()
                 && cluster.monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL
                 && RejoinCheck.blocker(cluster, view, server).isEmpty()) {
             return explainRejoin(cluster, detection, server, view);
@@ -255,7 +217,7 @@ public record Diagnosis(
                 && skipsStart != null
                 && !Replicas.isReceiverStarted(view.get(server))
                 && !Replicas.isApplierRunning(view.get(server))) {
-            boolean canRejoin = !cluster.roles().has(server, Flag.REJOIN)
+            boolean canRejoin = !cluster.roles().of(server).mustRejoin()
                     && RejoinCheck.blocker(cluster, view, server).isEmpty();
             return shown(
                     detection, Advice.startAfterRestart(skipsStart), canRejoin ? Commands.rejoin(alias, server) : "");
@@ -267,15 +229,15 @@ public record Diagnosis(
                     ConditionText.DEATH_UNCONFIRMED,
                     command(cluster, Condition.DEAD_MASTER, server, view, millis));
         }
-        Optional<HostPort> ahead =
-                condition == Condition.MASTER_READ_ONLY ? holderOfLostTransactions(server, view) : Optional.empty();
-        if (ahead.isPresent()) {
-            return shown(detection, Advice.promoteInstead(ahead.get()), Commands.failover(alias));
-        }
-        if (condition == Condition.MASTER_READ_ONLY
-                && cluster.policy().isAutomatic()
-                && Durability.mayHaveLostCommits(cluster, view)) {
-            return shown(detection, Advice.promoteAfterPossibleLoss(server), Commands.failover(alias));
+        Blocker ofResuming = condition == Condition.MASTER_READ_ONLY
+                ? FailoverPlan.blockerOfResuming(cluster, view).orElse(null)
+                : null;
+        if (ofResuming != null) {
+            HostPort holder = Objects.requireNonNull(ofResuming.server());
+            return shown(
+                    detection,
+                    holder.equals(server) ? Advice.promoteAfterPossibleLoss(server) : Advice.promoteInstead(holder),
+                    ofResuming.command());
         }
         String advice = Advice.text(condition, alias, server);
         if (condition == Condition.ERRANT_TRANSACTIONS) {
@@ -292,22 +254,15 @@ public record Diagnosis(
         return shown(detection, advice, command(cluster, condition, server, view, millis));
     }
 
-    /**
-     * Whether a server has no source, or was left behind because of errant transactions that the master has got since.
-     */
+    /** Whether a server has no source, or was left with an earlier master. */
     private static boolean mayNeedOnlyRejoin(
             RegisteredCluster cluster, Condition condition, HostPort server, ClusterView view) {
-        if (!view.isReachable(server)) {
-            return false;
-        } else if (view.get(server).source() == null) {
-            return condition == Condition.REPLICATION_STOPPED || condition == Condition.ERRANT_TRANSACTIONS;
-        }
-        // unlike the view, the Raft log knows the errant transactions in its relay log
-        return condition == Condition.ERRANT_TRANSACTIONS
-                && cluster.roles().has(server, Flag.ERRANT)
-                && !cluster.roles().has(server, Flag.MAY_HAVE_DIVERGED)
-                && cluster.roles().of(server).errantGtids().isEmpty()
-                && cluster.roles().of(server).ambiguousGtids().isEmpty();
+        return view.isReachable(server)
+                && !Replicas.isDownstreamOf(server, cluster.master().address(), view)
+                && (condition == Condition.REPLICATION_STOPPED || condition == Condition.ERRANT_TRANSACTIONS)
+                // the view lacks the relay log, in which a diverged replica can have its errant transactions
+                && (view.get(server).source() == null
+                        || !cluster.roles().of(server).isDiverged());
     }
 
     /**
@@ -320,21 +275,9 @@ public record Diagnosis(
                 && view.isReachable(server)
                 && view.get(server).source() == null
                 && view.get(server).server().executed().isEmpty()
-                && !cluster.roles().has(server, Flag.REJOIN)
+                && !cluster.roles().of(server).mustRejoin()
                 && master.writable()
                 && !master.server().executed().isEmpty();
-    }
-
-    /** A server with transactions that originated on this read-only master, and that the master no longer has. */
-    private static Optional<HostPort> holderOfLostTransactions(HostPort master, ClusterView view) {
-        ServerStatus own = view.get(master).server();
-        return view.reachable().stream()
-                // a master refuses a replica that is ahead: if one is connected, the master's probe is just older
-                .filter(server -> !master.equals(Replicas.topOf(server, view)))
-                .filter(server -> !view.get(server).server().id().equals(own.id()))
-                .filter(server -> !own.executed()
-                        .contains(view.get(server).server().position().of(own.id())))
-                .findFirst();
     }
 
     private static String command(
@@ -369,7 +312,7 @@ public record Diagnosis(
                 .filter(server -> awaitsAck(view.get(master).server()))
                 .filter(server -> view.get(server).receiving()
                         && cluster.isInMaintenance(server, millis)
-                        && !cluster.roles().has(server, Flag.MEMBER))
+                        && !cluster.roles().of(server).isInSemiSyncSet())
                 .findFirst()
                 .map(Commands::endMaintenance);
     }
@@ -391,7 +334,7 @@ public record Diagnosis(
         if (Replicas.hasChangedIdentity(cluster, server, statuses)) {
             return shown(detection, Advice.acceptBeforeRejoin(cluster.alias(), server), "");
         }
-        return cluster.roles().has(server, Flag.REJOIN)
+        return cluster.roles().of(server).mustRejoin()
                 ? shown(detection, Advice.REJOIN_IS_PENDING, "")
                 : shown(detection, Advice.rejoin(cluster.alias(), server), Commands.rejoin(cluster.alias(), server));
     }

@@ -7,7 +7,7 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates;
-import io.heliograph.daemon.ha.topology.ErrantTransactions;
+import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.FormerMasters;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -49,7 +49,7 @@ public final class ReadTraffic {
         if (draining.contains(server)) {
             return ConditionText.unfitForReads(true, server, ServerClauses.DRAINING);
         }
-        ClusterView view = ErrantTransactions.mark(cluster, probes);
+        ClusterView view = Divergence.withErrantTransactions(cluster, probes);
         Candidates replicas = Candidates.forSwitchover(cluster, view, millis);
         Set<HostPort> path = new HashSet<>();
         HostPort current = server;

@@ -2,7 +2,7 @@ package io.heliograph.daemon.ha.topology;
 
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Flag;
+import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Prerequisite;
 import io.heliograph.daemon.db.ServerStatus;
@@ -10,6 +10,7 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.util.Optional;
 
 /**
  * Decides whether a master that has restarted still has every write that it acknowledged. If so, it may resume whatever
@@ -32,12 +33,27 @@ public final class Durability {
         if (!hasRestarted(cluster, view)) {
             return false;
         }
-        return cluster.roles().has(master, Flag.NOT_DURABLE)
+        return !cluster.roles().master().isDurable()
                 || (!hasRecordedSettings(cluster)
                         && new Prerequisites(cluster, view).rulesOut(Prerequisite.Use.RESUMPTION, master))
                 || status.truncatesAfterCrash()
-                || (!status.isWritable()
-                        && view.reachable().stream().anyMatch(server -> hasWhatMasterLacks(server, cluster, view)));
+                || holderOfLostCommits(cluster, view).isPresent();
+    }
+
+    /** Whether the master has restarted, and may lack transactions that it had sent, even unacknowledged ones. */
+    public static boolean mayReuseGtids(RegisteredCluster cluster, ClusterView view) {
+        ProbeResult master = view.get(cluster.master().address());
+        return hasRecordedSettings(cluster)
+                && hasRestarted(cluster, view)
+                && (mayHaveLostCommits(cluster, view)
+                        || !master.server().hasLogged(master.history().written().originated()));
+    }
+
+    /** Whether a restart of the master keeps its commits, by the log and by its last known settings. */
+    public static boolean isDurable(RegisteredCluster cluster, ClusterView view) {
+        return cluster.roles().master().isDurable()
+                && !new Prerequisites(cluster, view)
+                        .rulesOut(Prerequisite.Use.RESUMPTION, cluster.master().address());
     }
 
     /** Whether the master is reachable, and proven to have every write that it acknowledged. */
@@ -62,35 +78,42 @@ public final class Durability {
         return view.isReachable(master) && !view.get(master).server().runId().equals(lastRunId);
     }
 
-    /** Disks can lose flushed writes, too. Transactions that were errant before the restart do not count. */
-    private static boolean hasWhatMasterLacks(HostPort server, RegisteredCluster cluster, ClusterView view) {
+    /**
+     * A reachable server that has received transactions from the read-only master which that master now lacks. Disks
+     * can lose flushed writes, too. Transactions that the server's verdict lists are an earlier loss, and do not count.
+     */
+    public static Optional<HostPort> holderOfLostCommits(RegisteredCluster cluster, ClusterView view) {
         HostPort master = cluster.master().address();
         ServerStatus status = view.get(master).server();
-        ProbeResult replica = view.get(server);
-        RoleState.Server recorded = cluster.roles().of(server);
-        GtidSet received = replica.server()
-                .retrieved()
-                .of(status.id())
-                .subtract(replica.errant())
-                .subtract(GtidSet.parse(recorded.ambiguousGtids()))
-                .subtract(GtidSet.parse(recorded.errantGtids()));
-        return Replicas.isDownstreamOf(server, master, view)
-                && !cluster.roles().has(server, Flag.MAY_HAVE_DIVERGED)
-                && !status.hasLogged(received);
+        if (!view.isReachable(master) || status.isWritable()) {
+            return Optional.empty();
+        }
+        return view.reachable().stream()
+                // without a restart, a connected replica only seems to be ahead, because the master's status is older
+                .filter(server -> hasRestarted(cluster, view) || !master.equals(Replicas.topOf(server, view)))
+                .filter(server -> {
+                    ServerStatus replica = view.get(server).server();
+                    Verdict verdict = cluster.roles().of(server).verdict();
+                    return !replica.id().equals(status.id())
+                            && !verdict.hasUnknownData()
+                            && !status.hasLogged(
+                                    replica.retrieved().of(status.id()).subtract(GtidSet.parse(verdict.gtids())));
+                })
+                .findFirst();
     }
 
     /** Records the process that accepts writes as the master, or is about to, and whether it flushes its commits. */
     public static RoleState withMasterProcess(
             RegisteredCluster cluster, RoleState state, HostPort master, ServerStatus status) {
         boolean isAutomatic = cluster.policy().isAutomatic();
-        return state.withRunId(master, isAutomatic ? status.runId() : "")
-                .set(master, isAutomatic && !status.flushesCommits(), Flag.NOT_DURABLE);
+        return state.with(master, its -> its.withRunId(isAutomatic ? status.runId() : ""))
+                .withMasterState(its -> its.withDurable(!isAutomatic || status.flushesCommits()));
     }
 
     /** Records a possible loss, because its evidence can vanish: the master restarts again, or the replica fails. */
     public static RoleState withPossibleLoss(RegisteredCluster cluster, RoleState state, ClusterView view) {
         return cluster.policy().isAutomatic() && mayHaveLostCommits(cluster, view)
-                ? state.with(cluster.master().address(), Flag.NOT_DURABLE)
+                ? state.withMasterState(its -> its.withDurable(false))
                 : state;
     }
 }

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.topology;
 
 import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -13,7 +14,6 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -95,7 +95,7 @@ public final class Evidence {
         positions.removeIf(each -> probe.sent().isAfter(each.sent().plus(retention)));
         positions.add(probe.with(position));
         RoleState roles = cluster.roles();
-        long known = Stream.concat(roles.members().stream(), roles.all(RoleState.Flag.DECLARED_STOPPED).stream())
+        long known = Stream.concat(roles.semiSyncSet().stream(), roles.all(ServerState::isDeclaredStopped).stream())
                 .distinct()
                 .count();
         withoutSemiSync.observe(
@@ -108,9 +108,8 @@ public final class Evidence {
     /**
      * @param sentMillis when a replica last received from the master although this node could not reach it; see
      *     {@link ServerHistory}
-     * @param excluded see {@link MasterEvidence#excluded}
      */
-    public MasterEvidence asOf(Moment now, long sentMillis, Collection<HostPort> excluded) {
+    public MasterEvidence asOf(Moment now, long sentMillis) {
         Moment lastAlive = alive;
         return new MasterEvidence(
                 positions.stream()
@@ -128,8 +127,7 @@ public final class Evidence {
                                 && lastAlive.isAfter(each.getValue().plus(DOWN_BEFORE_MASTER)))
                         .map(Map.Entry::getKey)
                         .toList(),
-                localNodes,
-                List.copyOf(excluded));
+                localNodes);
     }
 
     /**

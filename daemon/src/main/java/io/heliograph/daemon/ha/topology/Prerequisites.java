@@ -158,10 +158,13 @@ public record Prerequisites(RegisteredCluster cluster, ClusterView view) {
         if (id.isEmpty() || server.equals(master()) || !isMySql()) {
             return Optional.empty();
         }
+        Divergence divergence = Divergence.of(cluster, view);
         for (HostPort other : view.servers().keySet()) {
             // a server without a source may be the unreachable master, at another address
-            ServerStatus known = replica.source() == null ? view.get(other).server() : status(other);
-            if (!other.equals(server) && id.equals(known.id())) {
+            String otherId = replica.source() == null || cluster.roles().isOutOfService(other)
+                    ? view.get(other).server().id()
+                    : divergence.idOf(other);
+            if (!other.equals(server) && id.equals(otherId)) {
                 return Optional.of(
                         new Violation(Prerequisite.UNIQUE_IDENTITY, server, ServerClauses.duplicateId(other)));
             }

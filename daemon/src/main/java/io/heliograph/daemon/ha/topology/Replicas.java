@@ -6,6 +6,7 @@ import io.heliograph.command.RelayLog;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -71,7 +72,7 @@ public final class Replicas {
             view = view.map((server, read) ->
                     server.equals(cluster.master().address()) ? read.withHistory(probedMaster.history()) : read);
         }
-        return ErrantTransactions.mark(cluster, withoutRecipients(cluster, view));
+        return Divergence.withErrantTransactions(cluster, withoutRecipients(cluster, view));
     }
 
     /**
@@ -99,7 +100,7 @@ public final class Replicas {
 
     /**
      * Withholds the responses of the servers that a rebuild may erase at any moment, or has left incomplete, so that no
-     * other rule relies on their data or changes them. A member of the semi-sync set stays visible, and so does a
+     * other rule relies on their data or changes them. A replica of the semi-sync set stays visible, and so does a
      * writable server, unless the copy may have made it so.
      */
     public static ClusterView withoutRecipients(RegisteredCluster cluster, ClusterView view) {
@@ -109,9 +110,9 @@ public final class Replicas {
             Rebuild.Phase phase =
                     roles.runningRebuild(server).map(Rebuild::phase).orElse(Rebuild.Phase.COMPLETED);
             boolean isCopying = phase == Rebuild.Phase.COPYING || phase == Rebuild.Phase.RESTARTING;
-            boolean isIdle = (phase == Rebuild.Phase.SAVING || roles.has(server, RoleState.Flag.INCOMPLETE))
+            boolean isIdle = (phase == Rebuild.Phase.SAVING || roles.of(server).isIncomplete())
                     && !view.actual(server).writable();
-            if ((isCopying || isIdle) && isOutOfServiceNonMember(cluster, server)) {
+            if ((isCopying || isIdle) && isWithdrawn(cluster, server)) {
                 shown = shown.withholding(
                         server, ProbeResult.State.OUT_OF_SERVICE, RebuildText.outOfService(roles, server));
             }
@@ -123,8 +124,9 @@ public final class Replicas {
      * Whether no switchover or failover waits for this server, or for its transactions: it is out of service, and has
      * left the semi-sync set.
      */
-    public static boolean isOutOfServiceNonMember(RegisteredCluster cluster, HostPort server) {
-        return cluster.roles().isOutOfService(server) && !cluster.roles().has(server, RoleState.Flag.MEMBER);
+    public static boolean isWithdrawn(RegisteredCluster cluster, HostPort server) {
+        return cluster.roles().isOutOfService(server)
+                && !cluster.roles().of(server).isInSemiSyncSet();
     }
 
     /**
@@ -172,15 +174,19 @@ public final class Replicas {
                             || (source != null
                                     && isApplierRunning(replica)
                                     && (replica.server().sources().get(0).hasEndedWithError()
-                                            || cluster.roles().has(source, RoleState.Flag.REPLACED)));
+                                            || cluster.roles().of(source).isReplaced()));
                 })
                 .toList();
     }
 
-    /** The {@link Reparent.Baseline#runningAppliers}. One that has ended with an error counts. */
-    public static List<HostPort> runningAppliers(ClusterView view) {
-        return view.reachable().stream()
-                .filter(server -> isApplierRunning(view.get(server))
+    /**
+     * The {@link Reparent.Baseline#runningAppliers}. One that has ended with an error, or that a leader is to start,
+     * counts.
+     */
+    public static List<HostPort> runningAppliers(RegisteredCluster cluster, ClusterView view) {
+        return cluster.servers().stream()
+                .filter(server -> cluster.roles().of(server).startsApplier()
+                        || isApplierRunning(view.get(server))
                         || view.get(server).server().hasApplierError())
                 .toList();
     }
@@ -196,9 +202,9 @@ public final class Replicas {
                         || reparent.earlierMasters().contains(source)
                         || reparent.semiSync().servers().contains(server));
         return !isOfReparent
-                && !cluster.roles().has(server, RoleState.Flag.BELOW_DONOR)
+                && !cluster.roles().of(server).isBelowDonor()
                 && !cluster.roles().isOutOfService(source)
-                && !cluster.roles().has(source, RoleState.Flag.REPLACED)
+                && !cluster.roles().of(source).isReplaced()
                 && !source.equals(cluster.master().address())
                 && cluster.servers().contains(source)
                 && !cluster.policy().semiSync().servers().contains(server);
@@ -221,14 +227,14 @@ public final class Replicas {
                 ? Reparent.Baseline.NONE
                 : cluster.reparentOrNull().baseline();
         if (source == null) {
-            boolean isInherited = cluster.isReparenting() || roles.has(master, RoleState.Flag.ENABLE_SEMI_SYNC);
+            boolean isInherited = cluster.isReparenting() || roles.master().mustEnableSemiSync();
             return isInherited && last.isAsynchronous() ? last.semiSync() : SemiSync.NONE;
         }
         return new SemiSync(
                 cluster.servers().stream()
                         .filter(server -> server.equals(master)
                                 // keep a semi-sync replica that has yet to rejoin: the failover has turned its ACKs off
-                                || (roles.has(server, RoleState.Flag.REJOIN)
+                                || (roles.of(server).mustRejoin()
                                         && last.semiSync().servers().contains(server))
                                 || view.get(server).server().isSemiSyncReplica())
                         .toList(),
@@ -317,28 +323,19 @@ public final class Replicas {
     }
 
     /**
-     * Whether a semi-sync replica still has every write that it acknowledged; see {@link RoleState.Flag#UNVERIFIED}.
+     * Whether a semi-sync replica still has every write that it acknowledged; see unverified.
      */
     public static boolean isVerified(RegisteredCluster cluster, HostPort server, ClusterView view) {
-        RoleState.Server recorded = cluster.roles().of(server);
+        ServerState recorded = cluster.roles().of(server);
         // While the master works, a periodic probe can be older than the record.
-        // So rely on UNVERIFIED, which the leader sets from locked reads.
+        // So rely on what the leader has recorded from locked reads.
         boolean mayBeOutdated = view.basis() == ClusterView.Basis.OWN_PROBES
                 && view.get(cluster.master().address()).writable();
         return view.isReachable(server)
                 && view.get(server).server().runId().equals(recorded.runId())
                 && (mayBeOutdated
                         || relayLogFromMaster(cluster, view.get(server)).continues(recorded.relayLog()))
-                && !cluster.roles().has(server, RoleState.Flag.UNVERIFIED);
-    }
-
-    /** Whether the semi-sync set proves that no acknowledged write is lost: each one has reached a verified member. */
-    public static boolean haveEveryAcknowledgedWrite(RegisteredCluster cluster, ClusterView view) {
-        return cluster.roles().isProtected()
-                && cluster.roles().members().stream()
-                                .filter(member -> !isVerified(cluster, member, view))
-                                .count()
-                        < cluster.semiSync().requiredAcks();
+                && !cluster.roles().of(server).isUnverified();
     }
 
     /** Empty for a replica that has another source than the master. */

@@ -2,7 +2,6 @@ package io.heliograph.daemon.ha.topology;
 
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.daemon.db.Prerequisite.Use;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -45,17 +44,17 @@ public final class SemiSyncReplicas {
             RegisteredCluster cluster, RoleState state, HostPort server, ClusterView view, long millis) {
         return cluster.policy().semiSync().servers().contains(server)
                 && !cluster.isInMaintenance(server, millis)
-                && !state.has(server, Flag.ERRANT)
+                && !state.of(server).isDiverged()
                 && !state.isOutOfService(server)
                 && !new Prerequisites(cluster, view).rulesOut(Use.ACKS, server);
     }
 
     /**
-     * Whether enough other members, none of them in maintenance, send ACKs. A lost connection does not matter: the
-     * master may be dead.
+     * Whether enough other semi-sync replicas, none of them in maintenance, send ACKs. A lost connection does not
+     * matter: the master may be dead.
      */
     public static boolean hasReplacement(RegisteredCluster cluster, ClusterView view, HostPort server, long millis) {
-        return cluster.roles().members().stream()
+        return cluster.roles().semiSyncSet().stream()
                         .filter(other ->
                                 !other.equals(server) && isWanted(cluster, cluster.roles(), other, view, millis))
                         .map(view::get)
@@ -90,10 +89,10 @@ public final class SemiSyncReplicas {
         RoleState state = cluster.roles();
         long explained = state.servers().keySet().stream()
                 .filter(server -> view.isReachable(server)
-                        ? state.has(server, Flag.MEMBER)
+                        ? state.of(server).isInSemiSyncSet()
                                 && Replicas.isReceiverStarted(view.get(server))
                                 && view.get(server).server().maySendAcks()
-                        : state.has(server, Flag.MEMBER) || state.has(server, Flag.DECLARED_STOPPED))
+                        : state.of(server).isInSemiSyncSet() || state.of(server).isDeclaredStopped())
                 .count();
         return view.get(cluster.master().address()).server().semiSyncClients() > explained;
     }
@@ -104,11 +103,11 @@ public final class SemiSyncReplicas {
      */
     public static RegisteredCluster settled(RegisteredCluster cluster, ClusterView view, long millis) {
         RoleState next = cluster.roles();
-        for (HostPort server : cluster.roles().members()) {
+        for (HostPort server : cluster.roles().semiSyncSet()) {
             boolean isLeaving = view.isReachable(server)
                     && cluster.isInMaintenance(server, millis)
                     && hasReplacement(cluster, view, server, millis);
-            next = isLeaving ? next.without(server, Flag.MEMBER) : next;
+            next = isLeaving ? next.with(server, its -> its.inSemiSyncSet(false)) : next;
         }
         return cluster.withRoles(next);
     }

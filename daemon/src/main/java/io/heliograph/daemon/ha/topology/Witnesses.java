@@ -58,7 +58,7 @@ public final class Witnesses {
         return confirmDeath()
                 && !(cluster.policy().isAsynchronous() && master.state() == ProbeResult.State.UNREACHABLE)
                 && vanished.size() < view.reachable().size()
-                && vanished.stream().noneMatch(cluster.roles().members()::contains);
+                && vanished.stream().noneMatch(cluster.roles().semiSyncSet()::contains);
     }
 
     /** The shortest silence among the replicas that have lost the master by its heartbeats; empty if there is none. */
@@ -84,9 +84,9 @@ public final class Witnesses {
         return view.servers().keySet().stream()
                 .filter(server -> !server.equals(published)
                         && !view.isReachable(server)
-                        && !Replicas.isOutOfServiceNonMember(cluster, server)
+                        && !Replicas.isWithdrawn(cluster, server)
                         && (wasReceiving(view.get(server))
-                                || (cluster.roles().members().contains(server)
+                                || (cluster.roles().semiSyncSet().contains(server)
                                         && view.get(server).state() != ProbeResult.State.REFUSING)))
                 .toList();
     }

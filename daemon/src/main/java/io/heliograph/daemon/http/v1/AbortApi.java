@@ -6,10 +6,10 @@ import io.heliograph.command.Command.AbortReparent.Expected;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.ha.explain.Commands;
-import io.heliograph.daemon.ha.explain.ServerClauses;
+import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.runtime.LiveController;
-import io.heliograph.daemon.ha.topology.Durability;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
@@ -176,9 +176,11 @@ public record AbortApi(
                     + writable.get(0);
         } else if (probe.writable()) {
             return master + " accepts writes; repoint and start any replica that does not replicate from it";
-        } else if (probe.isReachable() && Durability.mayHaveLostCommits(cluster, Replicas.view(cluster, probes))) {
-            return master + " " + ServerClauses.MAY_HAVE_LOST_COMMITS + "; leave it read-only, and run "
-                    + Commands.failover(alias);
+        }
+        Blocker ofResuming = FailoverPlan.blockerOfResuming(cluster, Replicas.view(cluster, probes))
+                .orElse(null);
+        if (ofResuming != null) {
+            return ofResuming.message() + "; leave it read-only, and run " + ofResuming.command();
         } else if (probe.source() != null) {
             return master + " is published, but is still a replica; when it has applied its relay log, run "
                     + Commands.detachAndMakeWritable(master);

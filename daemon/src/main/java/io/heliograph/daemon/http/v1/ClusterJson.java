@@ -8,7 +8,7 @@ import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Placement;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.ha.model.ActiveCondition;
@@ -103,7 +103,7 @@ public record ClusterJson(LocalNode node, LiveController controller) {
                 .put("donor", rebuild.plan().donor().toString())
                 .put("method", rebuild.plan().method().text())
                 .put("automatic", rebuild.plan().isAutomatic())
-                .put("incomplete", cluster.roles().has(server, RoleState.Flag.INCOMPLETE))
+                .put("incomplete", cluster.roles().of(server).isIncomplete())
                 .put("bytes", rebuild.progress().bytes())
                 .put("totalBytes", rebuild.progress().totalBytes())
                 .put("percent", rebuild.progress().percent())
@@ -149,8 +149,8 @@ public record ClusterJson(LocalNode node, LiveController controller) {
         FailoverRestrictions restrictions = cluster.restrictions();
         ObjectNode json = settings(settings);
         json.put("protected", cluster.policy().isLossless() ? cluster.roles().isProtected() : null);
-        json.set("semiSyncSet", addresses(cluster.roles().members()));
-        json.set("rejoining", addresses(cluster.roles().all(RoleState.Flag.REJOIN)));
+        json.set("semiSyncSet", addresses(cluster.roles().semiSyncSet()));
+        json.set("rejoining", addresses(cluster.roles().all(ServerState::mustRejoin)));
         json.put("cooldownUntil", deadline(restrictions.cooldownUntil()));
         json.put("pausedUntil", deadline(node.state().pausedUntil(cluster)));
         ArrayNode maintenance = json.putArray("maintenance");
@@ -202,7 +202,7 @@ public record ClusterJson(LocalNode node, LiveController controller) {
                             .put("to", reparent.to().toString())
                             .put("phase", reparent.phase().name().toLowerCase(Locale.ROOT))
                             .put("reason", reparent.reason())
-                            .set("errantServers", addresses(cluster.roles().all(RoleState.Flag.ERRANT))));
+                            .set("errantServers", addresses(cluster.roles().all(ServerState::isDiverged))));
         }
         return json;
     }

@@ -196,7 +196,7 @@ public record DryRuns(LocalNode node, LiveController controller) {
             return new Effect(null, "No rebuild of " + server + " is running; nothing would change");
         }
         String end = "The rebuild of " + server + " would end. ";
-        return after.has(server, RoleState.Flag.INCOMPLETE)
+        return after.of(server).isIncomplete()
                 ? new Effect(Severity.CRITICAL, end + "The server would stay incomplete until it is rebuilt again")
                 : new Effect(null, end + "Nothing has been erased yet");
     }

@@ -1,7 +1,6 @@
 package io.heliograph.daemon.http.v1;
 
 import io.heliograph.command.Monitoring;
-import io.heliograph.command.RoleState;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -115,7 +114,7 @@ public final class PublishCheck {
             throw HttpProblem.conflict(master + " cannot be published: it "
                     + RebuildText.outOfService(cluster.roles(), server) + "; see heliograph cluster show " + alias);
         }
-        if (cluster.roles().has(server, RoleState.Flag.REPLACED)) {
+        if (cluster.roles().of(server).isReplaced()) {
             throw HttpProblem.conflict(
                     master
                             + " was replaced as the master, and may lack writes that were acknowledged since; to end its fencing and publish it anyway, add --force");

@@ -2,7 +2,6 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -79,9 +78,10 @@ public record RejoinApi(LocalNode node, LiveController controller, WriteService 
         if (!isAttached && (node.state().pausedUntil(cluster) > now || cluster.isInMaintenance(server, now))) {
             return ApiResponse.ok(json.put("outcome", "pending"));
         }
-        Polling.await(System.nanoTime() + TIMEOUT.toNanos(), 50, () -> !node.cluster(alias)
-                        .roles()
-                        .has(server, Flag.REJOIN))
+        Polling.await(
+                        System.nanoTime() + TIMEOUT.toNanos(),
+                        50,
+                        () -> !node.cluster(alias).roles().of(server).mustRejoin())
                 .join();
         return result(node.cluster(alias), server, json);
     }
@@ -90,11 +90,11 @@ public record RejoinApi(LocalNode node, LiveController controller, WriteService 
         ProbeResult probe = read(cluster).get(server);
         if (probe.receiving() && probe.server().isReplicating()) {
             return ApiResponse.ok(json.put("outcome", "rejoined"));
-        } else if (cluster.roles().has(server, Flag.REJOIN)) {
+        } else if (cluster.roles().of(server).mustRejoin()) {
             return ProblemKind.OUTCOME_UNKNOWN.response(
                     "the leader is still trying to attach " + server + "; its log says why");
         }
-        String cause = cluster.roles().has(server, Flag.ERRANT) ? "it has errant transactions" : probe.note();
+        String cause = cluster.roles().of(server).isDiverged() ? "it has errant transactions" : probe.note();
         return ProblemKind.CONFLICT.response(server + " does not replicate from "
                 + cluster.master().address() + (cause.isEmpty() ? "" : ": " + cause));
     }

@@ -15,7 +15,7 @@ import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.Candidates.Candidate;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
-import io.heliograph.daemon.ha.topology.ErrantTransactions;
+import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -164,7 +164,7 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
         Monitoring monitoring = monitored(alias);
         RegisteredCluster cluster = node.cluster(alias);
         // nodes exchange neither variables nor relay log positions, so the details come from this node's probes
-        ClusterView own = ErrantTransactions.mark(cluster, controller.view(cluster));
+        ClusterView own = Divergence.withErrantTransactions(cluster, controller.view(cluster));
         return controller.reportsOfAll(Set.of(alias)).thenApply(reports -> {
             ObjectNode json = Json.object();
             json.put("master", cluster.master().address().toString());
@@ -214,7 +214,7 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
                 || cluster.monitoring().orElseThrow().kind() != Monitoring.Kind.MYSQL) {
             return null;
         } else if (probe.source() != null) {
-            return probe.errant().union(ErrantTransactions.missingOnMaster(cluster, server, view));
+            return Divergence.of(cluster, view).differenceOf(server).extra();
         }
         // during a reparent, the new master's last probe can predate the old master's last transactions
         return master.writable() && !cluster.isReparenting() ? probe.server().errantComparedTo(master.server()) : null;

@@ -1359,7 +1359,7 @@ components:
           enum: [unmonitored, unsupported-database, missing-login, switchover-running, no-candidate, invalid-candidate, possible-data-loss,
             master-reachable, master-unreachable, master-read-only, writes-blocked, unmet-prerequisite, privileged-client, no-promote, maintenance,
             duplicate-server-id, unrelated-data, wrong-source, replication-stopped, replica-lagging, errant-transactions,
-            suspected-errant-transactions, event-scheduler-off, replication-test-failed, purged-transactions, probe-failed, identity-changed,
+            suspected-errant-transactions, unchecked, event-scheduler-off, replication-test-failed, purged-transactions, probe-failed, identity-changed,
             replication-settings, missing-plugin, missing-privileges, unsupported-version, older-version, paused, cooldown, failover-limit, unprotected, hook-veto, asynchronous,
             split-brain, undeliverable, no-quorum, waiting, other-data-centre, restarted,
             out-of-service, server-in-use, no-donor, version-mismatch, missing-hook, missing-schemas, uncloneable-tables, unique-schemas]

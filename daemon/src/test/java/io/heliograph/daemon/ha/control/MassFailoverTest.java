@@ -7,8 +7,8 @@ import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.SemiSync;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Condition;
@@ -276,8 +276,10 @@ class MassFailoverTest {
         runUntil(
                 () -> areAllProtected()
                         && node.state().clusters().all().stream()
-                                .allMatch(cluster ->
-                                        cluster.roles().all(Flag.ERRANT).size() == 1),
+                                .allMatch(cluster -> cluster.roles()
+                                                .all(ServerState::isDiverged)
+                                                .size()
+                                        == 1),
                 Duration.ofSeconds(60));
         masters.replaceAll((alias, old) -> server(node.cluster(alias).master().address()));
         node.jump(Duration.ofHours(1)); // the cooldown

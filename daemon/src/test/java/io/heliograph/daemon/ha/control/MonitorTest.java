@@ -7,8 +7,8 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
+import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterStatus;
@@ -816,7 +816,7 @@ class MonitorTest {
                 DB2, ProbeResult.reachable(true, null, false),
                 DB3, ProbeResult.reachable(false, DB2, true));
         rounds(6);
-        assertThat(conditions()).isEmpty();
+        assertThat(conditions()).as("although db1 replicates again").containsEntry("orders", "errant-transactions");
     }
 
     @Test
@@ -842,7 +842,12 @@ class MonitorTest {
         node.apply(new Command.PromoteMaster(
                 reparent().id(),
                 node.setMaster("orders", DB2),
-                node.state().clusters().get("orders").orElseThrow().roles().with(DB1, RoleState.Flag.ERRANT),
+                node.state()
+                        .clusters()
+                        .get("orders")
+                        .orElseThrow()
+                        .roles()
+                        .with(DB1, its -> its.with(new Verdict.Diverged(Verdict.Cause.ERRANT_TRANSACTIONS, ""))),
                 false,
                 List.of()));
         node.apply(new Command.AdvanceReparent(

@@ -13,7 +13,7 @@ import io.heliograph.daemon.db.ServerStatus.Source;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates.Candidate;
-import io.heliograph.daemon.ha.topology.ErrantTransactions;
+import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.kv.Revision;
@@ -58,8 +58,8 @@ class CandidatesTest {
                 FailoverPolicy.manual(noPromote),
                 null,
                 FailoverRestrictions.NONE);
-        Candidates candidates =
-                Candidates.forSwitchover(cluster, ErrantTransactions.mark(cluster, Replicas.view(cluster, view)), 0);
+        Candidates candidates = Candidates.forSwitchover(
+                cluster, Divergence.withErrantTransactions(cluster, Replicas.view(cluster, view)), 0);
         assertThat(candidates.eligible()).as("the other replica").contains(OTHER);
         return candidates.get(REPLICA).orElseThrow();
     }

@@ -580,7 +580,7 @@ class ReparentPlannerTest {
         enableSemiSync();
         FailoverPolicy before = policy(List.of());
         startMaintenance(three);
-        await().atMost(SOON).until(() -> !cluster().roles().members().contains(three.address()));
+        await().atMost(SOON).until(() -> !cluster().roles().semiSyncSet().contains(three.address()));
         assertThat(three.isOn("rpl_semi_sync_slave_enabled")).isFalse();
 
         assertThat(policy(List.of())).isEqualTo(before);
@@ -604,6 +604,6 @@ class ReparentPlannerTest {
                 .asString()
                 .contains("to stay protected after a failover"));
         await().atMost(SOON).until(() -> cluster().roles().isProtected());
-        assertThat(cluster().roles().members()).containsExactly(two.address());
+        assertThat(cluster().roles().semiSyncSet()).containsExactly(two.address());
     }
 }

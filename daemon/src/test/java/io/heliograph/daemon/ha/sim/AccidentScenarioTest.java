@@ -725,7 +725,7 @@ class AccidentScenarioTest extends OtherToolsScenario {
         await(2);
         tools.detach(db(2));
         tools.setIdle(db(2), true);
-        await(70); // it is no longer a member
+        await(70); // it is no longer a known server
 
         db(1).restartWithId(9);
         db(1).beginReadOnly();

@@ -53,7 +53,7 @@ final class Accidents {
     private final Promotions promotions;
     private final SplittableRandom random;
 
-    /** Whether some faults last for more than the minute after which a detached replica is no member. */
+    /** Whether some faults last for more than the minute after which a detached replica is forgotten. */
     private final boolean hasLongFaults;
 
     /** The next steps of the tool and the operators. */

@@ -2,7 +2,6 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.RoleState;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Condition;
 import org.junit.jupiter.api.Test;
@@ -72,7 +71,7 @@ class CandidateScenarioTest extends Scenario {
         expectMaster(db2, 40_000);
         sim.run(5_000);
 
-        assertThat(has(db1, RoleState.Flag.ERRANT)).isFalse();
+        assertThat(stateOf(db1).isDiverged()).isFalse();
         assertThat(db1.replicatesFrom(db2)).isTrue();
     }
 
@@ -245,25 +244,27 @@ class CandidateScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {"nothing", "a pause", "a leader change", "a replica that is down"})
-    void when_the_only_listed_candidate_receives_slowly_from_a_suspect_replica_then_the_failover_waits_for_it(
-            String complication) {
+    void when_only_a_diverged_replica_has_the_last_writes_then_it_is_neither_promoted_nor_a_donor(String complication) {
         boolean hasDeadReplica = complication.equals("a replica that is down");
         start(Setup.semiSync(MARIADB, hasDeadReplica ? 4 : 3));
         if (hasDeadReplica) {
             sim.db(3).kill();
-            sim.expect("db3 has left the semi-sync set", 20_000, () -> !has(sim.db(3), RoleState.Flag.MEMBER));
+            sim.expect("db3 has left the semi-sync set", 20_000, () -> !stateOf(sim.db(3))
+                    .isInSemiSyncSet());
         }
         leaveOnlyALaggingCandidate(5_000);
 
+        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("cannot pass transactions on"));
         db1.kill();
-        sim.expect("the candidate replicates from the donor", 10_000, () -> last.replicatesFrom(db2));
+        sim.run(3_000);
         if (complication.equals("a pause")) {
             sim.operator.pause(null, HOUR);
         } else if (complication.equals("a leader change")) {
             sim.log.elect(sim.nodes.get((sim.leader().index() + 1) % 3));
         }
 
-        expectMaster(last);
+        expectNoPromotion(12_000);
+        assertThat(last.hasMoreThan(db1)).isFalse();
     }
 
     @Test
@@ -277,18 +278,6 @@ class CandidateScenarioTest extends Scenario {
         sim.after(6_000, () -> db2.setApplierBlocked(false));
 
         expectMaster(last, 15_000);
-    }
-
-    @Test
-    void when_the_listed_candidate_cannot_catch_up_in_ten_seconds_then_writes_resume_on_its_donor() {
-        start(Setup.semiSync(MARIADB, 3));
-        leaveOnlyALaggingCandidate(5_000);
-
-        db1.kill();
-        last.setReceiveLag(HOUR);
-
-        expectNoPromotion(10_000);
-        expectMaster(db2, 10_000); // its first commits wait five seconds for an ACK
     }
 
     @Test

@@ -3,7 +3,6 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import java.util.List;
@@ -22,7 +21,8 @@ class DurabilityScenarioTest extends Scenario {
 
     private void stopFlushing(SimServer master) {
         master.flushesCommits = false;
-        sim.expect("the log knows it", 3_000, () -> has(master, Flag.NOT_DURABLE));
+        sim.expect(
+                "the log knows it", 3_000, () -> !sim.cluster().roles().master().isDurable());
     }
 
     private void expectNoWrites() {
@@ -38,7 +38,7 @@ class DurabilityScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
-    void when_durable_servers_lose_power_with_the_nodes_then_the_master_resumes_although_a_member_stays_down(
+    void when_durable_servers_lose_power_with_the_nodes_then_the_master_resumes_although_a_semi_sync_replica_stays_down(
             String version) {
         startAfterFailover(Setup.semiSync(version, 4));
         survivors.forEach(each -> each.setApplierBlocked(true));
@@ -163,7 +163,7 @@ class DurabilityScenarioTest extends Scenario {
         assertThat(sim.status().command()).isEqualTo("heliograph resume orders");
         expectNoWrites();
         assertThat(sim.status().message())
-                .contains("db2:3306 has restarted, and may have lost acknowledged commits", "relay log");
+                .contains("master has restarted, and may have lost acknowledged commits", "relay log");
         expectForcedFailoverWithUnknownLoss();
     }
 
@@ -215,7 +215,7 @@ class DurabilityScenarioTest extends Scenario {
         assertThat(sim.safety.lostWrites()).isZero();
         sim.expectAlways("the old master does not rejoin", 15_000, () -> db2.source() == null);
         assertThat(sim.status().conditions()).anyMatch(each -> each.message()
-                .matches("db2:3306 lacks .* of its own.*heliograph rebuild orders db2:3306.*"));
+                .matches("db2:3306, the former master, lacks .* of its own.*heliograph rebuild orders db2:3306.*"));
         assertThat(sim.operator.run("heliograph rejoin orders db2:3306")).isFalse();
 
         heliograph("rebuild orders db2:3306");
@@ -224,5 +224,17 @@ class DurabilityScenarioTest extends Scenario {
                 60_000,
                 () -> db2.replicatesFrom(sim.master())
                         && sim.master().missingOn(db2).isEmpty());
+    }
+
+    @Test
+    void when_the_master_restarts_while_an_intermediate_master_is_down_then_it_resumes() {
+        start(Setup.asynchronous(MYSQL, 4).below(4, 2));
+        db2.kill();
+        sim.run(5_500);
+
+        db1.restart(true);
+
+        sim.expect("db1 accepts writes", 8_000, db1::isWritable);
+        sim.expect("the orphan is repointed", 20_000, () -> last.source() == db1);
     }
 }

@@ -4,7 +4,6 @@ import io.heliograph.command.Command;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.sim.SimServer.Transaction;
 import io.heliograph.fsm.RegisteredCluster;
@@ -15,10 +14,8 @@ import java.util.Set;
 /**
  * Checks S7 against the servers' real transactions, which stay distinct when their GTIDs are reused: a rebuild erases
  * none that exists nowhere else, unless it was saved, or the operator has chosen to discard it. It erases no master, no
- * member of the semi-sync set and no writable server, and an automatic one erases no write that an application was told
- * of. An erased server is neither promoted nor copied.
- *
- * <p>The one exemption is that of {@link Safety#hasReusedGtids}.
+ * replica of the semi-sync set and no writable server, and an automatic one erases no write that an application was
+ * told of. An erased server is neither promoted nor copied.
  */
 final class Erasures {
 
@@ -28,8 +25,7 @@ final class Erasures {
     private final Set<SimServer> erased = new HashSet<>();
 
     /**
-     * The masters that a lossless failover has replaced, and that have not been erased, promoted or touched by the
-     * operator since.
+     * The masters that a lossless failover has replaced, and that have not been erased or promoted since.
      */
     private final Set<SimServer> replacedWithoutLoss = new HashSet<>();
 
@@ -75,10 +71,6 @@ final class Erasures {
         saved.addAll(transactions);
     }
 
-    void onChangedByOperator(SimServer server) {
-        replacedWithoutLoss.remove(server);
-    }
-
     /** The server has complete data again. */
     void onCopied(SimServer server) {
         erased.remove(server);
@@ -96,8 +88,9 @@ final class Erasures {
                 server != sim.master() && !server.isWritable(),
                 "S7: " + server + " is erased although it is the master, or writable");
         sim.check(
-                !roles.has(server.address(), Flag.MEMBER) && roles.has(server.address(), Flag.INCOMPLETE),
-                "S7: " + server + " is erased as " + roles.of(server.address()).flags());
+                !roles.of(server.address()).isInSemiSyncSet()
+                        && roles.of(server.address()).isIncomplete(),
+                "S7: " + server + " is erased as " + roles.of(server.address()));
         sim.check(
                 !erased.contains(sim.servers.get(rebuild.plan().donor())),
                 "S7: the donor of " + server + " is incomplete");
@@ -105,7 +98,7 @@ final class Erasures {
                 .filter(each -> sim.servers.all().stream().noneMatch(other -> other != server && other.has(each)))
                 .toList();
         sim.check(
-                rebuild.plan().discardsErrant() || areSaved(unique) || sim.safety.hasReusedGtids(),
+                rebuild.plan().discardsErrant() || areSaved(unique),
                 "S7: " + server + " is erased without a copy of " + unique);
         sim.check(
                 !rebuild.plan().isAutomatic() || unique.stream().noneMatch(acknowledged::contains),
@@ -118,12 +111,7 @@ final class Erasures {
     void onCommit(Command command, RegisteredCluster before) {
         SimServer old = sim.servers.get(before.master().address());
         replacedWithoutLoss.removeIf(server -> server == sim.master() || server.source() != null);
-        if (command instanceof Command.AbortReparent
-                || (old != sim.master() && !(command instanceof Command.PromoteMaster))) {
-            // the operator takes over the rejoins that are pending
-            replacedWithoutLoss.removeIf(server -> before.roles().has(server.address(), RoleState.Flag.REJOIN)
-                    && !sim.cluster().roles().has(server.address(), RoleState.Flag.REJOIN));
-        }
+
         if (old == sim.master()) {
             return;
         }

@@ -393,7 +393,7 @@ class FailoverScenarioTest extends Scenario {
         last.kill();
 
         expectNoPromotion(20_000);
-        assertThat(steps(Step.Type.BLOCKED)).contains("would exceed the maximum data loss");
+        assertThat(steps(Step.Type.BLOCKED)).contains("the maximum data loss is 5 s");
     }
 
     /** Its proxies would still lead applications to the old master. */
@@ -455,7 +455,7 @@ class FailoverScenarioTest extends Scenario {
         assertThat(stepTypes()).contains(Step.Type.DATA_LOSS);
 
         heal.run();
-        sim.expect("db1 cannot rejoin", 5_000, () -> has(db1, RoleState.Flag.ERRANT));
+        sim.expect("db1 cannot rejoin", 5_000, () -> stateOf(db1).isDiverged());
         assertThat(db1.isWritable()).isFalse();
     }
 
@@ -841,7 +841,7 @@ class FailoverScenarioTest extends Scenario {
         db1.freeze();
         expectMaster(db2);
         db1.thaw();
-        sim.expect("the log says that db1 is fenced", 3_000, () -> !has(db1, RoleState.Flag.UNFENCED));
+        sim.expect("the log says that db1 is fenced", 3_000, () -> !stateOf(db1).isUnfenced());
 
         db2.kill();
         sim.operator.promoteByHand(db1, false);
@@ -925,7 +925,7 @@ class FailoverScenarioTest extends Scenario {
         db1.kill();
         sim.operator.promoteByHand(db2, true);
         sim.run(15_000);
-        assertThat(has(last, RoleState.Flag.ERRANT) && has(last, RoleState.Flag.MEMBER))
+        assertThat(stateOf(last).isDiverged() && stateOf(last).isInSemiSyncSet())
                 .isTrue();
 
         db2.restart(true);

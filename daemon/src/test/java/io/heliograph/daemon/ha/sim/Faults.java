@@ -1,6 +1,5 @@
 package io.heliograph.daemon.ha.sim;
 
-import io.heliograph.command.RoleState;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -392,9 +391,7 @@ final class Faults {
 
     private void writeErrant(SimServer server) {
         if (server.source() != null && server != sim.master() && !sim.cluster().isReparenting()) {
-            if (server.writeAsAdmin(transaction -> {}) && server.hasTwin()) {
-                sim.safety.onWriteWithDuplicateId();
-            }
+            server.writeAsAdmin(transaction -> {});
         }
     }
 
@@ -423,7 +420,8 @@ final class Faults {
                 server.startReplication();
                 sim.safety.onStartedByOperator(server);
                 // a repointing that was decided just before leaves the threads stopped
-                sim.operator.mustTidy |= sim.cluster().roles().has(server.address(), RoleState.Flag.REJOIN);
+                sim.operator.mustTidy |=
+                        sim.cluster().roles().of(server.address()).mustRejoin();
             } else {
                 sim.operator.mustTidy = true;
             }

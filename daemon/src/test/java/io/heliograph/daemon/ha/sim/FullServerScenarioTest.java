@@ -85,7 +85,7 @@ class FullServerScenarioTest extends Scenario {
     }
 
     @Test
-    void when_the_only_member_loses_its_connection_to_a_full_master_in_a_pause_then_it_gets_another() {
+    void when_the_only_semi_sync_replica_loses_its_connection_to_a_full_master_in_a_pause_then_it_gets_another() {
         start(Setup.semiSync(MYSQL, 2));
         db2.setConnectRetry(1_000);
         sim.operator.pause(null, HOUR);

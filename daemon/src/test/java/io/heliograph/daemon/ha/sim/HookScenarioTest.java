@@ -303,7 +303,7 @@ class HookScenarioTest extends Scenario {
         assertThat(sim.status().command()).isEqualTo("heliograph abort orders");
         db1.kill();
         expectCommand("failover orders --candidate db2:3306 --force");
-        assertThat(sim.status().message()).contains("would exceed the maximum data loss");
+        assertThat(sim.status().message()).contains("the maximum data loss is 5 s");
     }
 
     @Test

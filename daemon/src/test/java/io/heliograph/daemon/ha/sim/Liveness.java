@@ -190,8 +190,7 @@ final class Liveness {
                 ready.candidates().contains(sim.master().address()) || inMaintenance.contains(sim.master()),
                 "L1: " + sim.master() + " was promoted, but readiness listed only " + ready.candidates());
         sim.check(
-                candidate.missingOn(sim.master()).stream().allMatch(each -> !old.has(each))
-                        || sim.safety.hasReusedGtids(),
+                candidate.missingOn(sim.master()).stream().allMatch(each -> !old.has(each)),
                 "L1: " + sim.master() + " was promoted, but has less than " + candidate);
         return true;
     }
@@ -369,21 +368,31 @@ final class Liveness {
 
     /** One thing that the leader has yet to heal; empty if there is none. */
     private String damage(Set<SimServer> down) {
-        if (!hasStatus() || !isServed() || sim.cluster().isReparenting()) {
+        if (!hasStatus()
+                || !(isServed() || isStrictMasterAwaitingRebuild(down))
+                || sim.cluster().isReparenting()) {
             return "no node leads, the master accepts no writes, or a reparent is running";
         }
         if (!sim.cluster().roles().rebuilding().isEmpty()) {
             return "a rebuild is running";
         }
         List<SimServer> usable = usableServers(down);
-        if (!isProtected()) {
-            boolean needsRebuild =
-                    !canProtect(usable) && sim.servers.all().stream().anyMatch(this::awaitsManualRebuild);
-            if (!needsRebuild && !isOnlyInCooldown()) {
-                return "the cluster is not protected: " + sim.status();
-            }
+        if (!isProtected() && !needsManualRebuild(usable) && !isOnlyInCooldown()) {
+            return "the cluster is not protected: " + sim.status();
         }
         return replicaDifference(usable);
+    }
+
+    private boolean needsManualRebuild(List<SimServer> usable) {
+        return !canProtect(usable) && sim.servers.all().stream().anyMatch(this::awaitsManualRebuild);
+    }
+
+    /** A strict master blocks its writes for as long as the cluster cannot be protected. */
+    private boolean isStrictMasterAwaitingRebuild(Set<SimServer> down) {
+        return sim.cluster().policy().isStrict()
+                && sim.master().isWritable()
+                && sim.status().has(Condition.WRITES_BLOCKED)
+                && needsManualRebuild(usableServers(down));
     }
 
     private boolean hasStatus() {

@@ -3,12 +3,12 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.MeasuredLoss;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -175,7 +175,7 @@ class LossScenarioTest extends Scenario {
         sim.run(5_000);
 
         assertThat(last.replicatesFrom(db1)).isTrue();
-        assertThat(sim.status().message()).contains(last.address() + " may have transactions");
+        assertThat(sim.status().message()).contains(last.address() + " has transactions that the cluster lacked");
         assertThat(ready().candidates()).containsExactly(db2.address());
     }
 
@@ -279,14 +279,16 @@ class LossScenarioTest extends Scenario {
         restartBehindLastReplica(db1);
         sim.expect("the failover stops the receivers", 10_000, () -> !db2.isReceiverStarted());
         last.kill();
-        sim.expect("the log knows the holder", 10_000, () -> has(last, Flag.AHEAD_OF_MASTER));
+        sim.expect("the log knows the holder", 10_000, () -> Stream.ofNullable(
+                        sim.cluster().roles().master().lostCommits())
+                .anyMatch(lost -> lost.possibleHolders().contains(last.address())));
         byte[] early = sim.log.backup();
         resumeByHand(db1);
-        sim.expect("db1 reuses the GTID", 30_000, () -> has(last, Flag.MAY_HAVE_DIVERGED));
+        sim.expect("db1 reuses the GTID", 30_000, () -> stateOf(last).isUnchecked());
         db1.write();
 
         sim.operator.restore(isSnapshotBeforeGtidReuse ? early : sim.log.backup());
-        assertThat(has(last, Flag.MAY_HAVE_DIVERGED))
+        assertThat(stateOf(last).isUnchecked())
                 .as("whichever master the group adopts")
                 .isTrue();
         sim.run(5_000);

@@ -79,7 +79,7 @@ final class Losses {
                     .filter(each -> !sim.master().has(each) && (record.loss().isExact() || old.has(each)))
                     .count();
             sim.check(
-                    record.loss().count() >= lost || sim.safety.hasReusedGtids(),
+                    record.loss().count() >= lost,
                     "S2: " + old + " had " + lost + " lost writes, and the history says " + record.loss());
         }
     }

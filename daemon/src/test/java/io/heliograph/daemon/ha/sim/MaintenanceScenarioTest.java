@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Readiness;
 import java.util.function.BooleanSupplier;
@@ -16,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MaintenanceScenarioTest extends Scenario {
 
     private boolean isExcluded(SimServer server) {
-        return !has(server, RoleState.Flag.MEMBER);
+        return !stateOf(server).isInSemiSyncSet();
     }
 
     @ParameterizedTest

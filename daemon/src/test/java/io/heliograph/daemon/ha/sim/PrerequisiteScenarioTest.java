@@ -3,7 +3,6 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Condition;
@@ -90,8 +89,9 @@ class PrerequisiteScenarioTest extends Scenario {
         "binlog_do_db, shop",
         "slave_skip_errors, ALL"
     })
-    void when_a_member_drops_changes_after_a_failover_then_it_leaves_the_set_and_is_neither_donor_nor_candidate(
-            String setting, String value) {
+    void
+            when_a_semi_sync_replica_drops_changes_after_a_failover_then_it_leaves_the_set_and_is_neither_donor_nor_candidate(
+                    String setting, String value) {
         start(Setup.semiSync(MARIADB, 4).rebuild());
         sim.operator.prefer(db2);
         db1.kill();
@@ -104,7 +104,7 @@ class PrerequisiteScenarioTest extends Scenario {
         violator.reportedSettings.put(setting, value);
 
         expectViolationOn(violator);
-        sim.expect("it leaves the set", 10_000, () -> !has(violator, Flag.MEMBER));
+        sim.expect("it leaves the set", 10_000, () -> !stateOf(violator).isInSemiSyncSet());
         assertThat(violator.isAcknowledging()).isFalse();
         assertThat(refusalOf("rebuild orders db4:3306 --donor db3:3306"))
                 .extracting(Blocker::kind)
@@ -113,14 +113,15 @@ class PrerequisiteScenarioTest extends Scenario {
         heliograph("acknowledge orders");
         db2.kill();
         expectMaster(last);
-        sim.expectAlways("it is no member", 10_000, () -> !has(violator, Flag.MEMBER));
+        sim.expectAlways(
+                "it is not in the set", 10_000, () -> !stateOf(violator).isInSemiSyncSet());
     }
 
     @Test
-    void when_the_last_member_gets_a_filter_then_it_sends_acks_until_another_replica_is_back() {
+    void when_the_last_semi_sync_replica_gets_a_filter_then_it_sends_acks_until_another_replica_is_back() {
         start(Setup.semiSync(MYSQL, 3).strict());
         last.kill();
-        sim.expect("db3 leaves the set", 10_000, () -> !has(last, Flag.MEMBER));
+        sim.expect("db3 leaves the set", 10_000, () -> !stateOf(last).isInSemiSyncSet());
 
         db2.reportedSettings.put(WILD_IGNORE, "shop.%");
         sim.leader().kill();
@@ -128,12 +129,12 @@ class PrerequisiteScenarioTest extends Scenario {
         sim.expectAlways("db2 sends ACKs", 20_000, () -> db2.isAcknowledging() && db1.isWritable());
         assertThat(blocker().kind()).isEqualTo(Blocker.Kind.UNMET_PREREQUISITE);
         last.restart(true);
-        sim.expect("db2 leaves the set", 15_000, () -> !has(db2, Flag.MEMBER));
+        sim.expect("db2 leaves the set", 15_000, () -> !stateOf(db2).isInSemiSyncSet());
         expectProtectionBy(last);
     }
 
     @Test
-    void when_the_other_member_has_a_filter_then_a_member_in_maintenance_keeps_its_acks() {
+    void when_the_other_semi_sync_replica_has_a_filter_then_a_semi_sync_replica_in_maintenance_keeps_its_acks() {
         start(Setup.semiSync(MYSQL, 3).strict());
         db2.reportedSettings.put(WILD_IGNORE, "shop.%");
 

@@ -58,6 +58,7 @@ final class RandomHistory {
         setup.isAutoRebuild = setup.canRebuild && setup.requiredAcks > 0 && rebuilds.nextInt(4) > 0;
         sim = new Simulation(seed, setup);
         sim.rebuilds.copyMillis = List.of(500, 3_000, 12_000).get(rebuilds.nextInt(3));
+        sim.rebuilds.listsHistory = seed % 3 == 0;
         faults = new Faults(sim, profile, random.split());
         rareStates = new RareStates(sim);
         liveness = new Liveness(sim);

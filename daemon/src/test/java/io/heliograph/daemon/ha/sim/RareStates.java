@@ -2,10 +2,15 @@ package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState;
+import io.heliograph.command.Verdict;
 import io.heliograph.fsm.RegisteredCluster;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Notes which states a history reaches. Passing histories say nothing about a state that none of them has reached. */
@@ -14,7 +19,24 @@ final class RareStates {
     static final String COMMITS_LOST = "a crash has removed commits";
     static final String RELAY_LOG_DISCARDED = "a relay log was discarded while its source was down";
     private static final String WRITES_LOST = "acknowledged writes were lost under an exemption";
-    private static final String GTIDS_REUSED = "a server has written under a duplicate id";
+
+    private static final Map<String, Predicate<ServerState>> OF_SERVERS =
+            new TreeMap<>(Map.<String, Predicate<ServerState>>ofEntries(
+                    Map.entry("in the set", ServerState::isInSemiSyncSet),
+                    Map.entry("unverified", ServerState::isUnverified),
+                    Map.entry("starts with ACKs", ServerState::startsWithAcks),
+                    Map.entry("declared stopped", ServerState::isDeclaredStopped),
+                    Map.entry("replaced", ServerState::isReplaced),
+                    Map.entry("unfenced", ServerState::isUnfenced),
+                    Map.entry("rejoin", ServerState::mustRejoin),
+                    Map.entry("unchecked", ServerState::isUnchecked),
+                    Map.entry("start receiver", ServerState::startsReceiver),
+                    Map.entry("start applier", ServerState::startsApplier),
+                    Map.entry("needs purged", ServerState::needsPurged),
+                    Map.entry("incomplete", ServerState::isIncomplete),
+                    Map.entry("abandoned clone", ServerState::hasAbandonedClone),
+                    Map.entry("no acknowledged loss", ServerState::hasNoAcknowledgedLoss),
+                    Map.entry("below donor", ServerState::isBelowDonor)));
 
     private final Simulation sim;
     private final Set<String> reached = new HashSet<>();
@@ -26,17 +48,17 @@ final class RareStates {
 
     static List<String> all() {
         Stream<Enum<?>[]> ofLog =
-                Stream.of(RoleState.Flag.values(), RoleState.Protection.values(), Reparent.Kind.values());
+                Stream.of(Verdict.Cause.values(), RoleState.Protection.values(), Reparent.Kind.values());
         return Stream.concat(
-                        Stream.of(MASTER_RESTARTED, COMMITS_LOST, RELAY_LOG_DISCARDED, WRITES_LOST, GTIDS_REUSED),
-                        ofLog.flatMap(Stream::of).map(Enum::name))
+                        Stream.of(MASTER_RESTARTED, COMMITS_LOST, RELAY_LOG_DISCARDED, WRITES_LOST),
+                        Stream.concat(ofLog.flatMap(Stream::of).map(Enum::name), OF_SERVERS.keySet().stream()))
                 .toList();
     }
 
     private void onCommit() {
         RegisteredCluster cluster = sim.cluster();
         reached.add(cluster.roles().protection().name());
-        cluster.roles().servers().values().forEach(each -> each.flags().forEach(flag -> reached.add(flag.name())));
+        cluster.roles().servers().values().forEach(each -> reached.addAll(namesOf(each)));
         if (cluster.isReparenting()) {
             reached.add(sim.reparent().kind().name());
             note(MASTER_RESTARTED, sim.reparent().has(Reparent.Fact.REPROMOTION));
@@ -49,7 +71,7 @@ final class RareStates {
             note(RELAY_LOG_DISCARDED, each.discardedWithoutSource > 0);
         }
         note(WRITES_LOST, sim.safety.lostWrites() > 0);
-        note(GTIDS_REUSED, sim.safety.hasReusedGtids());
+
         return reached;
     }
 
@@ -57,5 +79,17 @@ final class RareStates {
         if (isReached) {
             reached.add(state);
         }
+    }
+
+    /** The states that a server is in, with the cause if it has diverged. */
+    static List<String> namesOf(ServerState server) {
+        Stream<String> cause = server.verdict() instanceof Verdict.Diverged diverged
+                ? Stream.of(diverged.cause().name())
+                : Stream.empty();
+        return Stream.concat(
+                        OF_SERVERS.keySet().stream()
+                                .filter(name -> OF_SERVERS.get(name).test(server)),
+                        cause)
+                .toList();
     }
 }

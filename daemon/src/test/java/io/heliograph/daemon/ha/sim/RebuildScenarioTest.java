@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.Command;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Rebuild.Phase;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.CopyResult;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -38,7 +37,7 @@ class RebuildScenarioTest extends Scenario {
     private void startWithErrantOldMaster(Setup setup) {
         start(setup);
         failOverWithUnacknowledgedCommits().run();
-        sim.expect("db1 cannot rejoin", 8_000, () -> has(db1, Flag.ERRANT));
+        sim.expect("db1 cannot rejoin", 8_000, () -> stateOf(db1).isDiverged());
     }
 
     private void rebuild(SimServer server) {
@@ -70,7 +69,7 @@ class RebuildScenarioTest extends Scenario {
                 "all is well",
                 40_000,
                 () -> liveness.difference().isEmpty()
-                        && sim.cluster().roles().members().size()
+                        && sim.cluster().roles().semiSyncSet().size()
                                 == sim.servers.all().size() - 1);
         assertThat(sim.servers.all()).noneMatch(server -> server.hasMoreThan(sim.master()));
     }
@@ -112,7 +111,8 @@ class RebuildScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
-    void when_a_member_is_rebuilt_during_a_pause_and_its_maintenance_then_the_cluster_stays_protected(String version) {
+    void when_a_semi_sync_replica_is_rebuilt_during_a_pause_and_its_maintenance_then_the_cluster_stays_protected(
+            String version) {
         start(three(version));
         sim.operator.pause(null, HOUR);
         sim.operator.pause(last, HOUR);
@@ -143,7 +143,7 @@ class RebuildScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
-    void when_a_member_is_replaced_by_an_empty_writable_server_then_a_rebuild_fills_it(String version) {
+    void when_a_semi_sync_replica_is_replaced_by_an_empty_writable_server_then_a_rebuild_fills_it(String version) {
         start(three(version));
         last.restore(new SimServer.Backup(List.of(), sim.servers.nextId(), 0, 1, 0));
         last.setWritable();
@@ -206,26 +206,27 @@ class RebuildScenarioTest extends Scenario {
     }
 
     @Test
-    void when_a_copy_takes_an_errant_transaction_from_its_donor_then_both_servers_show_it_until_they_are_rebuilt() {
+    void when_a_copy_takes_an_errant_transaction_from_its_donor_then_its_rebuild_fails_and_both_servers_are_diverged() {
         start(three(MARIADB));
         sim.rebuilds.copyMillis = 8_000;
         heliograph("rebuild orders db3:3306 --donor db2:3306");
         expectErasure(last);
         db2.writeAsAdmin(transaction -> {});
-        expect(last, Phase.COMPLETED);
+        expect(last, Phase.FAILED);
         sim.run(5_000);
 
         assertThat(sim.status().conditions())
                 .filteredOn(each -> each.kind() == Condition.ERRANT_TRANSACTIONS)
                 .extracting(each -> each.server())
-                .containsExactlyInAnyOrder(db2.address(), last.address());
+                .containsExactly(db2.address());
+        assertThat(stateOf(last).isDiverged()).isTrue();
 
         List<SimServer.Transaction> errant = db2.missingOn(db1);
         rebuild(db2);
         expect(db2, Phase.COMPLETED);
         sim.run(3_000);
         assertThat(errant).hasSize(1).matches(unused -> sim.erasures.areSaved(errant));
-        assertThat(messageOf(Condition.ERRANT_TRANSACTIONS)).startsWith("db3:3306");
+        assertThat(messageOf(Condition.REBUILD_FAILED)).contains("db3:3306");
 
         heliograph("rebuild orders db3:3306 --discard-errant");
         expectErasure(last);
@@ -249,7 +250,7 @@ class RebuildScenarioTest extends Scenario {
         heliograph("rebuild orders db3:3306 --donor db2:3306");
         expectErasure(last);
         db2.writeAsAdmin(transaction -> {});
-        expect(last, Phase.COMPLETED);
+        expect(last, Phase.FAILED);
 
         sim.operator.restore(backup);
         sim.run(20_000);
@@ -381,7 +382,7 @@ class RebuildScenarioTest extends Scenario {
 
         expect(db1, Phase.FAILED);
         assertThat(sim.erasures.count()).isZero();
-        assertThat(has(db1, Flag.INCOMPLETE)).isFalse();
+        assertThat(stateOf(db1).isIncomplete()).isFalse();
     }
 
     @Test
@@ -510,7 +511,7 @@ class RebuildScenarioTest extends Scenario {
             last.kill();
         }
         heal.run();
-        sim.expect("db1 cannot rejoin", 20_000, () -> has(db1, Flag.ERRANT));
+        sim.expect("db1 cannot rejoin", 20_000, () -> stateOf(db1).isDiverged());
         heliograph("rebuild orders db1:3306 --discard-errant");
         expect(db1, Phase.COMPLETED);
         heliograph("switchover orders --candidate db1:3306");
@@ -578,7 +579,7 @@ class RebuildScenarioTest extends Scenario {
         } else if (when.equals("after its fence")) {
             heal.run();
             heal = () -> {};
-            sim.expect("db1 cannot rejoin", 6_000, () -> has(db1, Flag.ERRANT));
+            sim.expect("db1 cannot rejoin", 6_000, () -> stateOf(db1).isDiverged());
         }
 
         db1.setWaitsForAcks(false);
@@ -672,7 +673,7 @@ class RebuildScenarioTest extends Scenario {
         db1.write();
         sim.expect("a promotion", 15_000, () -> sim.master() != db1);
         heliograph("abort orders");
-        assertThat(has(db1, Flag.REJOIN)).isFalse();
+        assertThat(stateOf(db1).mustRejoin()).isFalse();
         messageOf(Condition.MASTER_READ_ONLY);
         sim.operator.follow(sim.status());
 

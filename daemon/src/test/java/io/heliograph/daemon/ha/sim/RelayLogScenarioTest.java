@@ -2,7 +2,6 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import java.util.List;
@@ -60,7 +59,7 @@ class RelayLogScenarioTest extends Scenario {
 
     @ParameterizedTest
     @CsvSource({MARIADB + ", pause", MARIADB + ", maintenance", MARIADB + ", restart of the nodes", MYSQL + ", pause"})
-    void when_members_discard_their_relay_logs_with_the_master_dead_then_only_its_return_resumes_writes(
+    void when_semi_sync_replicas_discard_their_relay_logs_with_the_master_dead_then_only_its_return_resumes_writes(
             String version, String meanwhile) {
         startAfterFailover(version);
         fillRelayLogs();
@@ -81,7 +80,8 @@ class RelayLogScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
-    void when_the_master_dies_while_members_refetch_what_they_discarded_then_only_force_fails_over(String version) {
+    void when_the_master_dies_while_semi_sync_replicas_refetch_what_they_discarded_then_only_force_fails_over(
+            String version) {
         startAfterFailover(version);
         fillRelayLogs();
         onReplicas(SimServer::changeSourceOption);
@@ -106,7 +106,7 @@ class RelayLogScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void when_members_discard_their_relay_logs_during_a_failover_then_it_waits(boolean isManual) {
+    void when_semi_sync_replicas_discard_their_relay_logs_during_a_failover_then_it_waits(boolean isManual) {
         startAfterFailover(MARIADB);
         fillRelayLogs();
         db2.kill();
@@ -128,7 +128,8 @@ class RelayLogScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
-    void when_members_reconnect_and_restart_one_thread_at_a_time_then_the_next_leader_fails_over(String version) {
+    void when_semi_sync_replicas_reconnect_and_restart_one_thread_at_a_time_then_the_next_leader_fails_over(
+            String version) {
         startAfterFailover(version);
         fillRelayLogs();
         onReplicas(SimServer::reconnect);
@@ -144,10 +145,11 @@ class RelayLogScenarioTest extends Scenario {
     }
 
     @Test
-    void when_the_binary_log_is_compressed_and_the_failover_starts_an_applier_then_the_member_stays_verified() {
+    void
+            when_the_binary_log_is_compressed_and_the_failover_starts_an_applier_then_the_semi_sync_replica_stays_verified() {
         startAfterFailover(MARIADB);
         onReplicas(each -> each.decompressesEvents = true);
-        sim.expectAlways("it is verified", 10_000, () -> !has(last, Flag.UNVERIFIED));
+        sim.expectAlways("it is verified", 10_000, () -> !stateOf(last).isUnverified());
 
         last.stopApplier();
         sim.run(500);
@@ -157,7 +159,7 @@ class RelayLogScenarioTest extends Scenario {
     }
 
     @Test
-    void when_mysql_members_restart_both_threads_then_they_stay_verified() {
+    void when_mysql_semi_sync_replicas_restart_both_threads_then_they_stay_verified() {
         startAfterFailover(MYSQL);
         fillRelayLogs();
         db2.kill();
@@ -170,14 +172,14 @@ class RelayLogScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
-    void when_a_member_discards_its_relay_log_beside_a_live_master_then_it_is_verified_again_in_a_pause(
+    void when_a_semi_sync_replica_discards_its_relay_log_beside_a_live_master_then_it_is_verified_again_in_a_pause(
             String version) {
         startAfterFailover(version);
         sim.operator.pause(null, HOUR);
 
         last.changeSourceOption();
 
-        sim.expect("it is unverified", 10_000, () -> has(last, Flag.UNVERIFIED));
+        sim.expect("it is unverified", 10_000, () -> stateOf(last).isUnverified());
         expectProtectionBy(last);
         heliograph("resume orders");
         db2.kill();
@@ -185,30 +187,31 @@ class RelayLogScenarioTest extends Scenario {
     }
 
     @Test
-    void when_the_leader_restarts_both_threads_for_its_timeouts_then_the_member_stays_verified_under_the_next_leader() {
+    void
+            when_the_leader_restarts_both_threads_for_its_timeouts_then_the_semi_sync_replica_stays_verified_under_the_next_leader() {
         startAfterFailover(MARIADB);
 
         last.setHeartbeat(30);
         sim.expect("the leader stops both threads", 20_000, () -> !last.isApplying());
         sim.leader().kill();
 
-        sim.expectAlways("it is verified", 15_000, () -> !has(last, Flag.UNVERIFIED));
+        sim.expectAlways("it is verified", 15_000, () -> !stateOf(last).isUnverified());
         assertThat(last.isReplicating()).isTrue();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
-    void when_a_switchover_repoints_a_member_then_it_stays_verified(String version) {
+    void when_a_switchover_repoints_a_semi_sync_replica_then_it_stays_verified(String version) {
         startAfterFailover(version);
 
         heliograph("switchover orders --candidate db3:3306");
 
-        sim.expectAlways("it is verified", 8_000, () -> !has(last, Flag.UNVERIFIED));
+        sim.expectAlways("it is verified", 8_000, () -> !stateOf(last).isUnverified());
         assertThat(last.source()).isSameAs(db3);
     }
 
     @Test
-    void when_a_stopped_member_has_the_only_copy_then_the_failover_does_not_start_its_applier() {
+    void when_a_stopped_semi_sync_replica_has_the_only_copy_then_the_failover_does_not_start_its_applier() {
         startAfterFailover(MARIADB);
         last.setReceiveLag(3_000);
         fillRelayLogs();
@@ -225,7 +228,7 @@ class RelayLogScenarioTest extends Scenario {
     }
 
     @Test
-    void when_another_member_has_the_relay_log_of_a_stopped_candidate_then_the_failover_may_discard_it() {
+    void when_another_semi_sync_replica_has_the_relay_log_of_a_stopped_candidate_then_the_failover_may_discard_it() {
         startAfterFailover(MARIADB);
         fillRelayLogs();
         db2.kill();

@@ -3,7 +3,6 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -396,7 +395,7 @@ class ReportedDefectsTest extends Scenario {
         heliograph("failover orders --candidate " + last.address() + " --force");
         expectMaster(last);
         expectCompletion();
-        assertThat(has(db2, RoleState.Flag.ERRANT)).isTrue();
+        assertThat(stateOf(db2).isDiverged()).isTrue();
 
         if (complication.startsWith("the holder is down")) {
             db2.setApplierBlocked(false);
@@ -437,7 +436,7 @@ class ReportedDefectsTest extends Scenario {
     @ParameterizedTest
     @CsvSource({MARIADB + ", true", MYSQL + ", true", MARIADB + ", false", MYSQL + ", false"})
     void
-            when_a_replaced_master_is_promoted_while_the_holder_of_its_last_transactions_is_down_then_only_a_restore_makes_that_errant(
+            when_a_replaced_master_is_promoted_while_the_holder_of_its_last_transactions_is_down_then_the_holder_stays_diverged(
                     String version, boolean isRestored) {
         start(Setup.asynchronous(version, 3));
         sim.operator.pause(null, 600_000);
@@ -470,12 +469,12 @@ class ReportedDefectsTest extends Scenario {
         assertThat(sim.status().conditions())
                 .filteredOn(each -> each.kind() == Condition.ERRANT_TRANSACTIONS)
                 .extracting(ActiveCondition::server)
-                .isEqualTo(isRestored ? List.of(db2.address()) : List.of());
+                .containsExactly(db2.address());
     }
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
-    void when_a_later_master_has_the_errant_transactions_of_a_replica_then_the_advice_changes_from_rebuild_to_rejoin(
+    void when_a_later_master_has_the_errant_transactions_of_a_replica_then_it_can_rejoin_once_acknowledged(
             String version) {
         start(Setup.asynchronous(version, 4));
         SimServer db3 = sim.servers.all().get(2);
@@ -493,6 +492,9 @@ class ReportedDefectsTest extends Scenario {
         expectMaster(db2);
         heliograph("resume orders");
         sim.run(30_000);
+        assertThat(conditionOf(db3).message()).contains("heliograph acknowledge orders --server db3:3306");
+        heliograph("acknowledge orders --server db3:3306");
+        sim.run(10_000);
         assertThat(conditionOf(db3).command()).isEqualTo("heliograph rejoin orders db3:3306");
 
         heliograph("rejoin orders db3:3306");

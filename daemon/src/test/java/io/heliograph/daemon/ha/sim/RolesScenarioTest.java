@@ -3,7 +3,6 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
@@ -37,7 +36,7 @@ class RolesScenarioTest extends Scenario {
         Runnable heal = isolateMasterWithApplication();
         sim.expect("db2 is writable", 15_000, db2::isWritable);
         heal.run();
-        sim.expect("db1 cannot rejoin", 5_000, () -> has(db1, Flag.ERRANT));
+        sim.expect("db1 cannot rejoin", 5_000, () -> stateOf(db1).isDiverged());
     }
 
     // ---- the old master
@@ -196,10 +195,13 @@ class RolesScenarioTest extends Scenario {
         last.startReplication();
         heal.run();
         sim.operator.prefer(last);
-        sim.expect("db4 is errant", 15_000, () -> has(last, Flag.ERRANT) && !has(last, Flag.MEMBER));
+        sim.expect(
+                "db4 is errant",
+                15_000,
+                () -> stateOf(last).isDiverged() && !stateOf(last).isInSemiSyncSet());
         sim.operator.pause(null, 3_000);
         last.setWritable();
-        sim.expectAlways("db4 stays errant", 2_500, () -> has(last, Flag.ERRANT));
+        sim.expectAlways("db4 stays errant", 2_500, () -> stateOf(last).isDiverged());
         last.beginReadOnly();
         sim.run(3_000);
         assertThat(ready().candidates()).containsExactly(sim.db(3).address());
@@ -367,7 +369,7 @@ class RolesScenarioTest extends Scenario {
         db1.restart(true);
 
         sim.expect("the condition", 5_000, () -> sim.status().has(Condition.PURGED_TRANSACTIONS));
-        assertThat(has(db1, Flag.MEMBER)).isFalse();
+        assertThat(stateOf(db1).isInSemiSyncSet()).isFalse();
         db1.rebuildFrom(db2);
         expectProtectionBy(db1);
     }
@@ -429,7 +431,7 @@ class RolesScenarioTest extends Scenario {
                 List.of(Network.host(last)),
                 sim.nodes.stream().map(Network::host).toList());
         heliograph("acknowledge orders --stopped db3:3306");
-        sim.expect("db3 has left the set", 8_000, () -> !has(last, Flag.MEMBER));
+        sim.expect("db3 has left the set", 8_000, () -> !stateOf(last).isInSemiSyncSet());
         sim.run(3_000);
 
         last.restart(true);

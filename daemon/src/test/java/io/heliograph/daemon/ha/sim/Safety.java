@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.sim;
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.ha.control.Call;
@@ -47,8 +48,6 @@ import org.jspecify.annotations.Nullable;
  *       every other writable server has a condition.
  *   <li>Writes are not protected after the operator has turned semi-sync off. {@link Warnings}: readiness is blocked,
  *       with a condition.
- *   <li>Replicas may skip the writes of a server that has the id of another one, if the operator promotes it or writes
- *       to it. {@link Warnings}: such a server has a condition.
  * </ol>
  *
  * <h2>What no node can know in time</h2>
@@ -63,7 +62,6 @@ import org.jspecify.annotations.Nullable;
  *       That of a replaced master which no leader has seen read-only cannot be told from its return.
  *   <li>A promotion that was sent before the log named another master may still arrive, if no other node has taken the
  *       server's lock. The server then counts as a replaced master.
- *   <li>The log has no server ids, so a replica that has been given the id of a server that is down may be promoted.
  *   <li>A master that stops flushing its commits may resume if it crashes before the leader could notice that. The
  *       timeline must report a loss. See {@code docs/risks.md}.
  *   <li>Pauses and maintenance end by the wall clock of the node that decides.
@@ -118,8 +116,6 @@ final class Safety {
 
     private @Nullable SimServer withoutSemiSync;
 
-    /** The server that the operator has promoted last, by hand or with {@code --force}. */
-    private @Nullable SimServer forced;
     /** Whether the cluster is protected or, if it is strict, has been. */
     private boolean wasProtected;
 
@@ -138,7 +134,6 @@ final class Safety {
     /** Whether a leader could have noticed that each server, as the master, has stopped flushing its commits. */
     private final boolean[] isKnownNotToFlush = new boolean[SimServers.MAX_SERVERS];
 
-    private boolean hasReusedGtids;
     private long term;
     private int lostWrites;
 
@@ -154,18 +149,6 @@ final class Safety {
     /** The acknowledged writes that were lost under an exemption. */
     int lostWrites() {
         return lostWrites;
-    }
-
-    void onWriteWithDuplicateId() {
-        hasReusedGtids = true;
-    }
-
-    /**
-     * Whether the operator has let a server with a duplicate id commit, so that servers with equal GTID sets can have
-     * different data.
-     */
-    boolean hasReusedGtids() {
-        return hasReusedGtids;
     }
 
     int keptWrites() {
@@ -188,10 +171,6 @@ final class Safety {
         }
         wasProtected = sim.cluster().roles().isProtected()
                 || (wasProtected && sim.cluster().policy().isStrict());
-        if (server == forced && server.hasTwin()) {
-            onWriteWithDuplicateId();
-            return;
-        }
         if (server == current()) {
             boolean isVisible = sim.nodes.stream()
                     .anyMatch(node -> node.reaches(server)
@@ -218,7 +197,7 @@ final class Safety {
                         || known.reparentOrNull().has(Reparent.Fact.UNDER_WAY)
                         || server.equals(known.master().address())
                         || operation instanceof Operation.StopClone
-                        || known.roles().has(server, RoleState.Flag.REPLACED),
+                        || known.roles().of(server).isReplaced(),
                 change + " before the failover is under way");
         boolean startsReceiver = operation instanceof Operation.StartReceiver
                 || (operation instanceof Operation.Repoint repoint && repoint.startsReceiver());
@@ -246,16 +225,18 @@ final class Safety {
             return;
         }
         RoleState roles = known.roles();
-        boolean isOfReparent = known.isReparenting()
-                && (roles.has(server, RoleState.Flag.REJOIN) || operation instanceof Operation.EnableEvents);
+        boolean isOfReparent =
+                known.isReparenting() && (roles.of(server).mustRejoin() || operation instanceof Operation.EnableEvents);
         boolean finishesRestart = (operation instanceof Operation.StartReceiver
-                        && roles.has(server, RoleState.Flag.START_RECEIVER))
-                || (operation instanceof Operation.StartApplier && roles.has(server, RoleState.Flag.START_APPLIER));
+                        && roles.of(server).startsReceiver())
+                || (operation instanceof Operation.StartApplier
+                        && roles.of(server).startsApplier());
         boolean keepsSemiSync = server.equals(known.master().address())
                 ? !(operation instanceof Operation.EnableEvents)
                 : ((operation instanceof Operation.ConfigureReplica replica && !replica.setsTimeouts())
                                 || operation instanceof Operation.AdmitReceiver)
-                        && (roles.has(server, RoleState.Flag.MEMBER) || roles.has(server, RoleState.Flag.REJOIN));
+                        && (roles.of(server).isInSemiSyncSet()
+                                || roles.of(server).mustRejoin());
         sim.check(
                 isOfReparent || finishesRestart || keepsSemiSync,
                 change + (isPaused ? " during a pause" : ", which is in maintenance"));
@@ -294,7 +275,7 @@ final class Safety {
                     server != promotedByHand
                             || readAt < Math.max(promotedByHandAt, restoredAt)
                             || !isAutomatic()
-                            || sim.cluster().roles().has(server.address(), RoleState.Flag.UNFENCED),
+                            || sim.cluster().roles().of(server.address()).isUnfenced(),
                     "S3: " + node + " demotes " + server + ", which the operator has promoted");
         } else if (mayBeWritable(sim.cluster(), server.address())
                 && !sim.cluster().isChangingMaster()) {
@@ -340,13 +321,8 @@ final class Safety {
                 replaced.put(current(), kind);
             }
         }
-        hasReusedGtids |= sim.servers.all().stream()
-                .anyMatch(each -> !each.isRunning() && each.id().equals(next.id()));
         if (next.waitsForAcks()) {
             withoutSemiSync = null;
-        }
-        if (next != current()) {
-            forced = kind == Reparent.Kind.FORCED_FAILOVER ? next : null;
         }
         promotedByHand = null;
         adopt(next);
@@ -356,14 +332,8 @@ final class Safety {
         List<Ack> lost =
                 acks.stream().filter(ack -> !next.has(ack.transaction())).toList();
         if (reparent.isFailover() && next != current() && current().address().equals(reparent.from())) {
-            // no probe can tell that a replica has skipped a write; Warnings checks that the duplicate id is shown
             losses.onFailover(
-                    current(),
-                    reparent,
-                    lost.stream()
-                            .map(Ack::transaction)
-                            .filter(each -> !(hasReusedGtids && next.hasGtidOf(each)))
-                            .toList());
+                    current(), reparent, lost.stream().map(Ack::transaction).toList());
         }
         if (lost.isEmpty()) {
             return;
@@ -404,13 +374,11 @@ final class Safety {
 
     /** The operator has made a server writable. */
     void onWritableByHand(SimServer server) {
-        sim.erasures.onChangedByOperator(server);
         stoppedByOperator.remove(server);
         if (server != sim.master()) {
             promotedByHandBefore = promotedByHand;
             masterBesideOperators = sim.master().isWritable() ? sim.master() : null;
             promotedByHand = server;
-            forced = server;
             promotedByHandAt = sim.now();
             observableSince[server.index()] = sim.now();
         } else if (promotedByHandAt < restoredAt) {
@@ -438,7 +406,6 @@ final class Safety {
 
     /** The operator has turned semi-sync off on a master, or has made one writable without it. */
     void onSemiSyncOffByHand(SimServer server) {
-        sim.erasures.onChangedByOperator(server);
         withoutSemiSync = server;
     }
 
@@ -473,6 +440,7 @@ final class Safety {
 
     void onCommit(@Nullable SimNode proposer, Command command, RegisteredCluster before) {
         RegisteredCluster after = sim.cluster();
+
         HostPort master = before.master().address();
         if (mayBeWritable(before, master) && !mayBeWritable(after, master)) {
             supersededAt[sim.servers.get(master).index()] = sim.now();
@@ -536,6 +504,10 @@ final class Safety {
                             || !node.process().holds(execute.guard()) // no statement is sent
                             || known.isDemoting(),
                     node + " demotes the master of a healthy cluster");
+        } else if (effect instanceof Effect.Start start
+                && start.call() instanceof Call.Commit commit
+                && commit.command() instanceof Command.SetRoleState set) {
+            checkNewVerdicts(set.state());
         } else if (effect instanceof Effect.Show show
                 && show.status() != null
                 && show.status().readiness() instanceof Readiness.Ready ready) {
@@ -556,7 +528,10 @@ final class Safety {
                 .removeIf(each -> each.getKey().isReceiverStarted()
                         || each.getKey() == sim.master()
                         || (sim.now() - each.getValue() < NOTICE_MILLIS
-                                && sim.cluster().roles().has(each.getKey().address(), RoleState.Flag.START_RECEIVER)));
+                                && sim.cluster()
+                                        .roles()
+                                        .of(each.getKey().address())
+                                        .startsReceiver()));
         SimNode leader = sim.log.leader();
         for (SimServer server : sim.servers.all()) {
             if (leader == null
@@ -595,7 +570,7 @@ final class Safety {
         SimServer master = sim.master();
         List<SimServer.Transaction> written = master.transactions();
         sim.run(1_000);
-        for (SimServer each : hasReusedGtids ? List.<SimServer>of() : sim.servers.all()) {
+        for (SimServer each : sim.servers.all()) {
             sim.check(!each.hasMoreThan(master), "S2: " + each + " has data that the master lacks");
             sim.check(
                     written.stream().allMatch(each.isDelayed() ? each::hasReceived : each::has),
@@ -608,5 +583,22 @@ final class Safety {
         sim.check(
                 acks.stream().allMatch(ack -> sim.master().has(ack.transaction())),
                 "S2: the final master " + sim.master() + " lacks acknowledged writes");
+    }
+
+    /** A diverged verdict is permanent, so a comparison must never give one to a server that has the master's data. */
+    private void checkNewVerdicts(RoleState proposed) {
+        for (SimServer each : sim.servers.all()) {
+            ServerState earlier = sim.cluster().roles().of(each.address());
+            boolean isNew = proposed.version() == sim.cluster().roles().version()
+                    && !earlier.isDiverged()
+                    && proposed.of(each.address()).isDiverged();
+            sim.check(
+                    !isNew
+                            || !earlier.verdict().gtids().isEmpty()
+                            || each.differsFrom(sim.master())
+                            || each.lacksOwnTransactionsOf(sim.master())
+                            || each.hasTwin(),
+                    "S6: " + each + " is recorded as diverged, but has the data of " + sim.master());
+        }
     }
 }

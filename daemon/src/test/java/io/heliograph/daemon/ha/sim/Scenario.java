@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
@@ -108,12 +108,12 @@ abstract class Scenario {
                 8_000,
                 () -> sim.cluster().roles().isProtected()
                         && replica.isAcknowledging()
-                        && has(replica, RoleState.Flag.MEMBER)
-                        && !has(replica, RoleState.Flag.UNVERIFIED));
+                        && stateOf(replica).isInSemiSyncSet()
+                        && !stateOf(replica).isUnverified());
     }
 
-    boolean has(SimServer server, RoleState.Flag flag) {
-        return sim.cluster().roles().has(server.address(), flag);
+    ServerState stateOf(SimServer server) {
+        return sim.cluster().roles().of(server.address());
     }
 
     Readiness.Ready ready() {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.MissingSchemas;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Rebuild.Phase;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Tables;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
@@ -39,7 +38,7 @@ class SchemaScenarioTest extends Scenario {
 
     private void startWithErrantOldMaster(Setup setup) {
         startAfterFailover(setup).run();
-        sim.expect("db1 cannot rejoin", 8_000, () -> has(db1, Flag.ERRANT));
+        sim.expect("db1 cannot rejoin", 8_000, () -> stateOf(db1).isDiverged());
     }
 
     private void expectRefusal(String command, Kind kind, String text) {
@@ -60,7 +59,7 @@ class SchemaScenarioTest extends Scenario {
 
     private void expectFailureBeforeErasure(String cause) {
         assertThat(expectRebuild(db1, Phase.FAILED).lastStep().text()).contains(cause);
-        sim.expectAlways("db1 keeps its data", 30_000, () -> !has(db1, Flag.INCOMPLETE));
+        sim.expectAlways("db1 keeps its data", 30_000, () -> !stateOf(db1).isIncomplete());
     }
 
     private String messageOf(Condition kind) {
@@ -147,7 +146,7 @@ class SchemaScenarioTest extends Scenario {
         sim.catalogs.engines(last).add(MYISAM);
 
         assertThat(expectRebuild(db1, Phase.FAILED).lastStep().text()).contains("shop.rates");
-        assertThat(has(db1, Flag.INCOMPLETE)).isTrue();
+        assertThat(stateOf(db1).isIncomplete()).isTrue();
     }
 
     @ParameterizedTest

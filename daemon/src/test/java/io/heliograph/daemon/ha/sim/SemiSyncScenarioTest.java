@@ -3,7 +3,6 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.RoleState.Flag;
 import io.heliograph.command.RoleState.Protection;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.ActiveCondition;
@@ -38,11 +37,11 @@ class SemiSyncScenarioTest extends Scenario {
         sim.expectAlways("no write succeeds", millis, () -> sim.applications.lastAckTime() == lastWrite);
     }
 
-    /** Leaves db2 as the only member. */
+    /** Leaves db2 as the only semi-sync replica. */
     private void startWithOneReplica(Setup setup) {
         start(setup);
         last.kill();
-        sim.expect("db3 leaves the set", 5_000, () -> !has(last, Flag.MEMBER));
+        sim.expect("db3 leaves the set", 5_000, () -> !stateOf(last).isInSemiSyncSet());
     }
 
     private List<Condition> conditions() {
@@ -109,7 +108,7 @@ class SemiSyncScenarioTest extends Scenario {
         sim.expect("db2 waits for ACKs", 30_000, db2::waitsForAcks);
 
         expectWarningOfSemiSync(true);
-        assertThat(sim.cluster().roles().all(Flag.SEMI_SYNC_LEFT_ON)).containsExactly(db2.address());
+        assertThat(sim.cluster().roles().master().isSemiSyncLeftOn()).isTrue();
     }
 
     @ParameterizedTest
@@ -183,7 +182,8 @@ class SemiSyncScenarioTest extends Scenario {
     // ---- what the operator sees
 
     @Test
-    void when_a_member_is_down_with_the_master_then_the_status_names_the_lossless_remedy_before_it_offers_force() {
+    void
+            when_a_semi_sync_replica_is_down_with_the_master_then_the_status_names_the_lossless_remedy_before_it_offers_force() {
         start(Setup.semiSync(MARIADB, 3));
         last.freeze();
         sim.run(12_000);
@@ -296,16 +296,16 @@ class SemiSyncScenarioTest extends Scenario {
 
         last.kill();
 
-        sim.expectAlways("db3 is a member", 10_000, () -> has(last, Flag.MEMBER));
+        sim.expectAlways("db3 is in the set", 10_000, () -> stateOf(last).isInSemiSyncSet());
         db2.setReceiveLag(0);
-        sim.expect("db3 leaves the set", 5_000, () -> !has(last, Flag.MEMBER));
+        sim.expect("db3 leaves the set", 5_000, () -> !stateOf(last).isInSemiSyncSet());
     }
 
     @Test
-    void when_a_replica_is_silent_then_it_stays_a_member_until_the_shown_command_declares_it_stopped() {
+    void when_a_replica_is_silent_then_it_stays_in_the_set_until_the_shown_command_declares_it_stopped() {
         start(Setup.semiSync(MARIADB, 3));
         last.powerOff();
-        sim.expectAlways("db3 is a member", 15_000, () -> has(last, Flag.MEMBER));
+        sim.expectAlways("db3 is in the set", 15_000, () -> stateOf(last).isInSemiSyncSet());
         assertThat(blocker().command()).isEqualTo("heliograph acknowledge orders --stopped db3:3306");
 
         sim.operator.run(blocker().command());
@@ -324,11 +324,11 @@ class SemiSyncScenarioTest extends Scenario {
 
         last.kill();
 
-        sim.expectAlways("db3 is a member", 10_000, () -> has(last, Flag.MEMBER));
+        sim.expectAlways("db3 is in the set", 10_000, () -> stateOf(last).isInSemiSyncSet());
         assertThat(blocker().command()).endsWith("--stopped db3:3306");
         last.configureSemiSync(SimServers.DAY_MILLIS, false);
         last.restart(true);
-        sim.expect("the log knows", 5_000, () -> !has(last, Flag.STARTS_WITH_ACKS));
+        sim.expect("the log knows", 5_000, () -> !stateOf(last).startsWithAcks());
     }
 
     @Test
@@ -346,14 +346,14 @@ class SemiSyncScenarioTest extends Scenario {
     }
 
     @Test
-    void when_a_replica_could_not_be_repointed_then_it_is_a_member_again_once_its_source_is_promoted() {
+    void when_a_replica_could_not_be_repointed_then_it_is_in_the_set_again_once_its_source_is_promoted() {
         start(Setup.semiSync(MYSQL, 5).requiredAcks(2).timing(1_400, 0));
         sim.operator.prefer(db2);
         sim.network.cut(List.of(Network.host(last)), List.of(0, 1, 2));
         sim.run(3_000);
         db1.kill();
         expectMaster(db2);
-        assertThat(has(last, Flag.MEMBER)).isFalse();
+        assertThat(stateOf(last).isInSemiSyncSet()).isFalse();
         db1.rebuildFrom(db2);
         expectProtectionBy(db1);
         sim.run(4_000);
@@ -361,7 +361,7 @@ class SemiSyncScenarioTest extends Scenario {
         heliograph("switchover orders --candidate db1:3306");
 
         expectMaster(db1);
-        assertThat(has(last, Flag.MEMBER)).isTrue();
+        assertThat(stateOf(last).isInSemiSyncSet()).isTrue();
     }
 
     // ---- too few ACKs
@@ -488,7 +488,7 @@ class SemiSyncScenarioTest extends Scenario {
     }
 
     @Test
-    void when_the_other_member_cannot_reach_the_master_then_readiness_does_not_count_on_its_acks() {
+    void when_the_other_semi_sync_replica_cannot_reach_the_master_then_readiness_does_not_count_on_its_acks() {
         start(Setup.semiSync(MARIADB, 3));
 
         sim.network.cut(Network.host(last), Network.host(db1));

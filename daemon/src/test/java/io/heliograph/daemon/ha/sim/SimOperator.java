@@ -9,6 +9,7 @@ import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
+import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.control.Query;
@@ -155,7 +156,7 @@ final class SimOperator {
         return refusal.isEmpty() && configure(each -> next.withPolicy(check.policy()));
     }
 
-    private ClusterView read() {
+    ClusterView read() {
         Map<HostPort, Outcome<ServerStatus>> outcomes = probeAll();
         return Replicas.view(
                 sim.cluster(),
@@ -330,8 +331,8 @@ final class SimOperator {
         boolean isPromoted = worst.kind() == Condition.UNCONFIRMED_PROMOTION && Objects.equals(server, worst.server());
         boolean hasDiverged = server != null
                 && !isPromoted
-                && sim.cluster().roles().has(server, RoleState.Flag.MAY_HAVE_DIVERGED)
-                && sim.servers.get(server).hasMoreThan(sim.master());
+                && sim.cluster().roles().of(server).isDiverged()
+                && sim.servers.get(server).differsFrom(sim.master());
         return !hasDiverged && commit(new Command.Acknowledge(ALIAS, server));
     }
 
@@ -523,13 +524,12 @@ final class SimOperator {
                         || Warnings.hasCondition(sim.status(), server)
                         || (source != null
                                 && !source.replicatesFrom(sim.master())
-                                && Warnings.hasCondition(sim.status(), source))
-                        || sim.safety.hasReusedGtids(),
+                                && Warnings.hasCondition(sim.status(), source)),
                 "L2: " + server + " needs the operator, but has no condition: " + sim.status());
     }
 
     private boolean isIncomplete(SimServer server) {
-        return sim.cluster().roles().has(server.address(), RoleState.Flag.INCOMPLETE)
+        return sim.cluster().roles().of(server.address()).isIncomplete()
                 || (sim.setup.canRebuild && server.transactions().isEmpty() && !server.isRunning());
     }
 
@@ -538,11 +538,8 @@ final class SimOperator {
      * operator must copy the data.
      */
     private boolean startRebuild(SimServer server) {
-        // after writes under a duplicate id, a replica can have the master's GTIDs and other data
-        boolean areReplicasDoubtful = sim.safety.hasReusedGtids()
-                && sim.servers.all().stream().anyMatch(each -> each != server && each.hasMoreThan(sim.master()));
-        String command = "heliograph rebuild " + ALIAS + " " + server.address()
-                + (areReplicasDoubtful ? " --donor " + sim.master().address() : "");
+
+        String command = "heliograph rebuild " + ALIAS + " " + server.address();
         Rebuild last = sim.cluster().roles().of(server.address()).rebuild();
         return run(last != null && last.lastStep().text().endsWith(DISCARD) ? command + DISCARD : command)
                 || (refusal.stream().anyMatch(blocker -> blocker.message().endsWith(DISCARD))
@@ -590,7 +587,7 @@ final class SimOperator {
                 || sim.rebuilds.isCopying(server)) {
             return superviseRebuild(server);
 
-        } else if (server.hasMoreThan(master)
+        } else if (server.differsFrom(master)
                 || server.lacksOwnTransactionsOf(master)
                 || isShownToNeedPurged(server)
                 || isShownToBeEmpty(server)
@@ -605,8 +602,8 @@ final class SimOperator {
             server.rebuildFrom(master);
             sim.erasures.onCopied(server);
             RoleState roles = sim.cluster().roles();
-            if (roles.has(server.address(), RoleState.Flag.INCOMPLETE)
-                    || !roles.of(server.address()).ambiguousGtids().isEmpty()) {
+            if (roles.of(server.address()).isIncomplete()
+                    || !(roles.of(server.address()).verdict() instanceof Verdict.Consistent)) {
                 acknowledge(server.address());
             }
         } else if (server.hasApplierError()) {

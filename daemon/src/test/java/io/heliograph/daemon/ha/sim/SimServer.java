@@ -403,10 +403,10 @@ public final class SimServer {
         return data.get(transaction.id());
     }
 
-    /** Whether its binary log has this transaction, or another one with the same GTID. */
-    boolean hasGtidOf(Transaction transaction) {
-        return binlog.stream()
-                .anyMatch(each -> each.origin() == transaction.origin() && each.number() == transaction.number());
+    /** Whether it has a transaction that the master lacks, or has passed over one that the master has. */
+    boolean differsFrom(SimServer master) {
+        return hasMoreThan(master)
+                || master.transactions().stream().dropWhile(this::has).anyMatch(this::has);
     }
 
     /** Whether the transaction is in its binary log or its relay log. */

@@ -326,7 +326,8 @@ final class Simulation {
     private String describe(RoleState state) {
         return state.protection()
                 + servers.all().stream()
-                        .map(server -> " " + server + state.of(server.address()).flags()
+                        .map(server -> " " + server + RareStates.namesOf(state.of(server.address()))
+                                + state.of(server.address()).verdict().gtids()
                                 + state.runningRebuild(server.address())
                                         .map(rebuild -> rebuild.phase().text())
                                         .orElse(""))

@@ -2,7 +2,6 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.RoleState;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Condition;
 import java.time.Duration;
@@ -144,7 +143,7 @@ class StatusScenarioTest extends Scenario {
 
         sim.expect("readiness warns", 1_000, warns);
         sim.expect("the warning has gone", 5_000, () -> !warns.getAsBoolean());
-        assertThat(has(last, RoleState.Flag.MEMBER)).isFalse();
+        assertThat(stateOf(last).isInSemiSyncSet()).isFalse();
     }
 
     @Test

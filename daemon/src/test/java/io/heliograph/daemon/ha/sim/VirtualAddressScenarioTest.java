@@ -69,6 +69,7 @@ class VirtualAddressScenarioTest extends Scenario {
         db1.thaw();
 
         sim.expect("db1 is fenced", Safety.FENCE_MILLIS, () -> !db1.isWritable());
-        assertThat(sim.cluster().roles().of(SimServers.VIRTUAL).flags()).isEmpty();
+        assertThat(RareStates.namesOf(sim.cluster().roles().of(SimServers.VIRTUAL)))
+                .isEmpty();
     }
 }

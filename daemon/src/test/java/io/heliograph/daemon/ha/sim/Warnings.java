@@ -1,6 +1,5 @@
 package io.heliograph.daemon.ha.sim;
 
-import io.heliograph.command.RoleState;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Condition;
@@ -97,8 +96,8 @@ final class Warnings {
         // a twin that is shown to need a rebuild does not count: it must not disqualify a candidate, or the donor whose
         // id it has copied
         boolean hasTwin = sim.servers.all().stream()
-                .filter(other -> !(sim.cluster().roles().has(other.address(), RoleState.Flag.INCOMPLETE)
-                        && hasCondition(status, other)))
+                .filter(other ->
+                        !(sim.cluster().roles().of(other.address()).isIncomplete() && hasCondition(status, other)))
                 .anyMatch(other ->
                         other != server && other.isRunning() && other.id().equals(server.id()));
         return (hasTwin || !server.isRunning())

@@ -35,8 +35,7 @@ final class Wire {
                 each.aliveMillis(),
                 each.silentMillis(),
                 each.downBefore(),
-                each.localNodes(),
-                each.excluded()));
+                each.localNodes()));
         return new Report(
                 report.kinds(),
                 report.differences(),

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
-import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState.Replacement;
 import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
@@ -106,7 +106,7 @@ class PublishCheckTest {
                         new Command.SetRoleState(
                                 "orders",
                                 cluster.revision().value(),
-                                cluster.roles().with(replica.address(), RoleState.Flag.REPLACED)),
+                                cluster.roles().with(replica.address(), its -> its.with(Replacement.FENCED))),
                         Runnable::run)
                 .join();
 

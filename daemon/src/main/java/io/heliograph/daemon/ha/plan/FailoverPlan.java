@@ -1,0 +1,553 @@
+package io.heliograph.daemon.ha.plan;
+
+import io.heliograph.command.MissingSchemas;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.SemiSync;
+import io.heliograph.command.ServerState;
+import io.heliograph.command.Verdict;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.PreflightText;
+import io.heliograph.daemon.ha.explain.ReadinessText;
+import io.heliograph.daemon.ha.explain.SchemaText;
+import io.heliograph.daemon.ha.explain.ServerClauses;
+import io.heliograph.daemon.ha.explain.TimelineText;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Blocker.Kind;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.topology.DataLoss;
+import io.heliograph.daemon.ha.topology.Divergence;
+import io.heliograph.daemon.ha.topology.Durability;
+import io.heliograph.daemon.ha.topology.Prerequisites;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Which server a failover promotes, what blocks it, and what it loses. It is a pure function of its arguments. The
+ * readiness, dry runs, a running failover, its timeline and automatic rebuild all use it. No other class says that
+ * nothing is lost.
+ *
+ * <h2>Why a failover is lossless</h2>
+ *
+ * There are two proofs, and either is enough.
+ *
+ * <ul>
+ *   <li><b>The semi-sync set.</b> The Raft log calls the cluster protected: each acknowledged write has reached as many
+ *       replicas of the set as a commit needs ACKs. Fewer than that number are unreachable, or are unverified because
+ *       they may have discarded their relay logs. So each such write is on a reachable, verified replica of the set.
+ *       The failover stops their receivers, so that the old master gets no further ACK. The candidate has all that they
+ *       have received, or gets it from a donor. A forced failover waits for none of this, and never has this proof.
+ *   <li><b>The old master.</b> It is reachable, and has not restarted, or is durable (see {@link Durability}). Either
+ *       it resumes, or it is read-only and the candidate has all its transactions.
+ * </ul>
+ *
+ * Without a proof, the loss is bounded if an intact old master can be compared, or if an asynchronous one is known to
+ * have stopped. Otherwise it is unknown.
+ */
+public final class FailoverPlan {
+
+    private final Situation situation;
+    private final Request request;
+    private final RegisteredCluster cluster;
+    private final ClusterView view;
+    private final HostPort master;
+    private final Candidates replicas;
+
+    /** The ACKs of each commit, and the servers that can have sent them. */
+    private final SemiSync semiSync;
+
+    private final boolean mayResume;
+
+    /** The reachable servers whose transactions the new master must have. */
+    private final List<HostPort> holders;
+
+    private final Choice choice;
+
+    /** The server that can be published with what it has received; null for none. */
+    private final @Nullable HostPort readyCandidate;
+
+    private FailoverPlan(Situation situation, Request request) {
+        this.situation = situation;
+        this.request = request;
+        this.cluster = situation.cluster();
+        this.view = situation.view();
+        this.master = situation.master();
+        this.replicas = Candidates.forRequest(cluster, view, request, situation.observations(), situation.millis());
+        this.semiSync = semiSync();
+        this.mayResume = view.isReachable(master) && !isMasterAbandoned();
+        this.holders =
+                view.reachable().stream().filter(this::mustKeepTransactionsOf).toList();
+        this.choice = new Choice(situation, replicas, mayLoseData(), this::hasEverything, this::isWithinLossLimit);
+        this.readyCandidate = mayResume && hasEverything(master)
+                ? master
+                : choice.readyCandidate().orElse(null);
+    }
+
+    /** @param request an automatic, manual or forced failover */
+    public static FailoverPlan of(Situation situation, Request request) {
+        return new FailoverPlan(situation, request);
+    }
+
+    // ---- the results
+
+    /**
+     * The server to promote, which is the old master if that resumes; null if no replica may be promoted. Until the
+     * receivers have stopped, it is only the likely candidate.
+     */
+    public @Nullable HostPort candidate() {
+        return readyCandidate != null ? readyCandidate : choice.bestToCatchUp().orElse(null);
+    }
+
+    public boolean resumesMaster() {
+        return master.equals(readyCandidate);
+    }
+
+    /**
+     * The replicas from any of which the candidate must first fetch transactions; empty if it has enough, or none can
+     * help.
+     */
+    public List<HostPort> donors() {
+        return readyCandidate != null ? List.of() : choice.completeDonors();
+    }
+
+    /**
+     * Why the failover must not proceed, the most important first. Pauses, maintenance and the cooldown are
+     * {@link Holds}.
+     */
+    public List<Blocker> blockers() {
+        List<Blocker> blockers = new ArrayList<>();
+        if (!request.isForced()) {
+            Replicas.rival(cluster, view, server -> false).ifPresent(blockers::add);
+        }
+        if (resumesMaster()) {
+            return blockers;
+        }
+        boolean needsSemiSyncSet = !request.isForced() && reliesOnSemiSyncSet() && !isMasterIntactAndReadOnly();
+        if (needsSemiSyncSet && !isProtected()) {
+            blockers.add(Holds.unprotected(cluster, force(request.candidate())));
+        }
+        blockers.addAll(shortfall());
+        blockers.addAll(needsSemiSyncSet ? doubtsThatBreakProof(this::doubtAbout) : List.of());
+        unseenReplicas()
+                .filter(server -> blockers.stream().noneMatch(each -> server.equals(each.server())))
+                .toList()
+                .forEach(server -> blockers.add(new Blocker(
+                        Kind.POSSIBLE_DATA_LOSS, server, server + " " + ServerClauses.MAY_HAVE_MORE, force(null))));
+        return blockers;
+    }
+
+    /**
+     * Why the old master could still get enough ACKs. An automatic failover asks this after it has stopped the
+     * receivers.
+     */
+    public List<Blocker> remainingAcks() {
+        return !request.isAutomatic()
+                ? List.of()
+                : doubtsThatBreakProof(server -> Replicas.isReceiverStarted(at(server))
+                        ? Optional.of(new Blocker(
+                                Kind.WAITING, server, server + " " + ServerClauses.CAN_STILL_ACKNOWLEDGE, force(null)))
+                        : doubtAbout(server));
+    }
+
+    /** What is lost if the {@link #candidate} is promoted. */
+    public Loss loss() {
+        HostPort candidate = candidate();
+        if (candidate == null) {
+            return new Loss(Loss.Kind.UNKNOWN, null, GtidSet.NONE, List.of());
+        } else if (resumesMaster()) {
+            return lossOfResuming();
+        }
+        ServerStatus promoted = expectedStatus(candidate);
+        GtidSet lost = situation.isMasterStillWriting()
+                ? GtidSet.NONE
+                : seenTransactions().subtract(promoted.retrieved());
+        if (isProvenBySemiSyncSet() || (isMasterIntactAndReadOnly() && lost.isEmpty())) {
+            return new Loss(Loss.Kind.NONE, 0L, lost, caveats(candidate));
+        }
+        Long period = null;
+        if (situation.fence() instanceof Situation.Stopped stopped) {
+            period = situation
+                    .lastWrites()
+                    .millisUntil(stopped.ageMillis(), promoted)
+                    .orElse(null);
+        } else if (situation.fence() instanceof Situation.ByHook hook) {
+            period = hook.worstCaseMillis();
+        }
+        boolean isBounded = isMasterIntactAndReadOnly() || (period != null && semiSync.requiredAcks() == 0);
+        return new Loss(isBounded ? Loss.Kind.BOUNDED : Loss.Kind.UNKNOWN, period, lost, caveats(candidate));
+    }
+
+    /** Every replica, with the blockers that this request leaves. */
+    public Candidates replicas() {
+        return replicas;
+    }
+
+    /** The replicas that may be promoted within the maximum data loss, in the cluster's order. */
+    public List<HostPort> possibleCandidates() {
+        return replicas.eligible().stream().filter(this::isWithinLossLimit).toList();
+    }
+
+    /** Whether a replica is passed over for now, but can pass its transactions on. */
+    public boolean isPossibleDonor(HostPort server) {
+        return choice.donors.contains(server);
+    }
+
+    /** Whether the request accepts a candidate that lacks transactions of another server. */
+    public boolean mayLoseData() {
+        return request.isForced() || (request.isAutomatic() && semiSync.requiredAcks() == 0);
+    }
+
+    // ---- the proof by the semi-sync set
+
+    private boolean isProvenBySemiSyncSet() {
+        return !request.isForced()
+                && reliesOnSemiSyncSet()
+                && isProtected()
+                && doubtsThatBreakProof(this::doubtAbout).isEmpty()
+                && shortfall().isEmpty();
+    }
+
+    private boolean reliesOnSemiSyncSet() {
+        return semiSync.requiredAcks() > 0
+                && (request.isAutomatic() || cluster.policy().isLossless());
+    }
+
+    private boolean isProtected() {
+        return cluster.roles().isProtected() || isHypothetical();
+    }
+
+    /** The readiness of a cluster without automatic failover says what turning that on would give. */
+    private boolean isHypothetical() {
+        return situation.stage() instanceof Situation.Outlook
+                && !cluster.policy().isAutomatic();
+    }
+
+    private SemiSync semiSync() {
+        Reparent running = situation.running();
+        if (isHypothetical() && cluster.policy().maxDataLossMillis() == 0) {
+            return new SemiSync(
+                    view.servers().keySet().stream()
+                            .filter(server -> !view.isReachable(server)
+                                    || at(server).server().isSemiSyncReplica())
+                            .toList(),
+                    1,
+                    ServerStatus.DAY_MILLIS);
+        }
+        return running == null ? cluster.semiSync() : running.semiSync();
+    }
+
+    /** The doubts about the replicas of the set, if those replicas alone can have acknowledged a commit. */
+    private List<Blocker> doubtsThatBreakProof(Function<HostPort, Optional<Blocker>> doubt) {
+        List<Blocker> doubts = cluster.servers().stream()
+                .filter(this::maySendAcks)
+                .flatMap(server -> doubt.apply(server).stream())
+                .toList();
+        return doubts.size() >= semiSync.requiredAcks() ? doubts : List.of();
+    }
+
+    private boolean maySendAcks(HostPort server) {
+        return !server.equals(master)
+                && (semiSync.servers().contains(server)
+                        || cluster.roles().of(server).isInSemiSyncSet());
+    }
+
+    /** Why a replica of the set may have, or have had, an acknowledged write that the view does not show. */
+    private Optional<Blocker> doubtAbout(HostPort server) {
+        ProbeResult probe = at(server);
+        if (!probe.isReachable()) {
+            boolean needsDeclaration =
+                    situation.isMasterStillWriting() && !isHypothetical() && needsDeclaration(server);
+            String advice = probe.isDown() && at(master).isDown() ? ReadinessText.ADVICE_BEFORE_FORCE : "";
+            return Optional.of(new Blocker(
+                    Kind.PROBE_FAILED,
+                    server,
+                    ReadinessText.semiSyncReplicaUnknown(server, probe, needsDeclaration) + advice,
+                    needsDeclaration ? Commands.declareStopped(cluster.alias(), server) : force(null)));
+        } else if (!isHypothetical() && !Replicas.isVerified(cluster, server, view)) {
+            String advice = view.isReachable(master) ? "" : ReadinessText.BRING_MASTER_BACK;
+            return Optional.of(new Blocker(
+                    Kind.RESTARTED,
+                    server,
+                    situation.isMasterStillWriting()
+                            ? ReadinessText.notVerifiedYet(server)
+                            : ReadinessText.mayHaveDiscardedWrites(server) + advice,
+                    force(null)));
+        }
+        boolean hearsLostMaster = situation.stage() instanceof Situation.Outlook
+                && view.isDown(master)
+                && probe.hearsSource()
+                && master.equals(probe.source());
+        return hearsLostMaster
+                ? Optional.of(new Blocker(Kind.MASTER_REACHABLE, server, ReadinessText.stillConnected(server), ""))
+                : Optional.empty();
+    }
+
+    /** Whether an unreachable replica leaves the semi-sync set only if the operator declares it stopped. */
+    private boolean needsDeclaration(HostPort server) {
+        ServerState recorded = cluster.roles().of(server);
+        return at(server).isDown()
+                && !recorded.isDeclaredStopped()
+                && (at(server).state() != ProbeResult.State.REFUSING || recorded.startsWithAcks());
+    }
+
+    // ---- the proof by the old master
+
+    /** Whether the old master has every write that it acknowledged, and accepts no more. */
+    private boolean isMasterIntactAndReadOnly() {
+        return situation.fence() instanceof Situation.ReadOnly && Durability.isMasterIntact(cluster, view);
+    }
+
+    /** Whether the old master is replaced even if it responds: the operator wants that, or it may have lost commits. */
+    public boolean isMasterAbandoned() {
+        Reparent running = situation.running();
+        boolean isReplacementRequested = running == null
+                ? !request.isAutomatic() || situation.stage() instanceof Situation.Outlook
+                : request.isForced() || running.baseline().witnesses().contains(master);
+        return isReplacementRequested || blockerOfResuming(cluster, view).isPresent();
+    }
+
+    /**
+     * Why the published master must not be made writable, by the leader or by the operator.
+     *
+     * @return empty if that loses no acknowledged write, or if the master is unreachable. The blocker's server is a
+     *     replica that has lost commits of the master, or else the master
+     */
+    public static Optional<Blocker> blockerOfResuming(RegisteredCluster cluster, ClusterView view) {
+        HostPort master = cluster.master().address();
+        String failover = Commands.failover(cluster.alias());
+        return Durability.holderOfLostCommits(cluster, view)
+                .map(holder -> new Blocker(
+                        Kind.POSSIBLE_DATA_LOSS,
+                        holder,
+                        master + " " + ServerClauses.hasLostWhatItSent(holder),
+                        failover))
+                .or(() -> Durability.mayHaveLostCommits(cluster, view)
+                        ? Optional.of(new Blocker(
+                                Kind.POSSIBLE_DATA_LOSS,
+                                master,
+                                master + " " + ServerClauses.MAY_HAVE_LOST_COMMITS,
+                                failover))
+                        : Optional.empty());
+    }
+
+    /** The master resumes because the log calls it durable. Its new process can still cast doubt on that. */
+    private Loss lossOfResuming() {
+        ServerStatus status = at(master).server();
+        GtidSet lost = situation.lastWrites().transactions(status);
+        boolean isDoubtful = !lost.isEmpty() || (Durability.hasRestarted(cluster, view) && !status.flushesCommits());
+        return isDoubtful
+                ? new Loss(Loss.Kind.UNKNOWN, null, lost, List.of())
+                : new Loss(Loss.Kind.NONE, 0L, lost, List.of());
+    }
+
+    // ---- what the candidate must have
+
+    private boolean mustKeepTransactionsOf(HostPort server) {
+        // the operator learns of everything beforehand; later, a hung master or a stray server must not block
+        boolean isOperatorAsking =
+                situation.stage() instanceof Situation.Proposed && request.kind() == Reparent.Kind.MANUAL_FAILOVER;
+        if (server.equals(master)) {
+            return mayResume || isOperatorAsking;
+        } else if (Replicas.isWithdrawn(cluster, server)
+                || (cluster.roles().of(server).isDiverged() && cannotHoldOnlyCopy(server))) {
+            return false;
+        } else if (replicas.has(server, Kind.WRONG_SOURCE)) {
+            return isOperatorAsking || maySendAcks(server);
+        }
+        return !request.isAutomatic()
+                || semiSync.requiredAcks() == 0
+                || maySendAcks(server)
+                || replicas.canPassOn(server);
+    }
+
+    /** Whether the log shows that no acknowledged write of the master is on this server alone. */
+    private boolean cannotHoldOnlyCopy(HostPort server) {
+        ServerState recorded = cluster.roles().of(server);
+        return !recorded.isInSemiSyncSet()
+                && (cluster.roles().isProtected() || (recorded.isReplaced() && !cluster.isReparenting()));
+    }
+
+    private boolean hasEverything(HostPort server) {
+        return situation.isMasterStillWriting()
+                || isStillReceiving(server)
+                || holders.stream().allMatch(holder -> containsTransactionsOf(server, holder));
+    }
+
+    /** A failover lets the replicas of a reachable master receive its last transactions. */
+    private boolean isStillReceiving(HostPort server) {
+        return situation.stage() instanceof Situation.Proposed
+                && !request.isAutomatic()
+                && view.isReachable(master)
+                && at(server).receiving()
+                && master.equals(at(server).source());
+    }
+
+    private boolean containsTransactionsOf(HostPort server, HostPort holder) {
+        ServerState recorded = cluster.roles().of(holder);
+        ServerStatus status = at(holder).server();
+        GtidSet needed = status.retrieved().subtract(at(holder).errant());
+        if (server.equals(master)) {
+            needed = needed.subtract(Divergence.suspectOn(recorded, status));
+        }
+        // a detached server keeps its own writes, which the master never had
+        boolean isDetached = replicas.has(holder, Kind.WRONG_SOURCE) && !recorded.isReplaced();
+        return at(server).server().retrieved().contains(isDetached ? needed.subtract(status.everOriginated()) : needed);
+    }
+
+    private boolean isWithinLossLimit(HostPort server) {
+        long limit = cluster.policy().maxDataLossMillis();
+        ServerStatus status = at(server).server();
+        DataLoss lastWrites = situation.lastWrites();
+        Reparent running = situation.running();
+        if (!request.isAutomatic() || !mayLoseData()) {
+            return true;
+        } else if (running != null) {
+            // also check the latest samples: the master may have kept writing while a hook delayed the failover
+            return status.retrieved()
+                    .contains(GtidSet.parse(running.baseline().minimumGtids())
+                            .union(lastWrites.minimum(limit).orElse(GtidSet.NONE)));
+        }
+        // while the master responds, a replica must be proven too far behind, because its probe can be seconds old
+        return (situation.stage() instanceof Situation.Outlook && view.isReachable(master))
+                ? !lastWrites.lacksOlderThan(at(server).ageMillis() + limit, status)
+                : lastWrites.millis(status).filter(millis -> millis <= limit).isPresent();
+    }
+
+    /** Why no candidate can get what it must have. */
+    private List<Blocker> shortfall() {
+        HostPort candidate = candidate();
+        boolean isRunning = situation.running() != null;
+        if (readyCandidate != null) {
+            return List.of();
+        } else if (candidate == null) {
+            String message = request.candidate() == null
+                    ? PreflightText.NO_CANDIDATE
+                    : TimelineText.namedCandidateUnavailable(request.candidate());
+            return List.of(new Blocker(Kind.NO_CANDIDATE, null, message, forceAnyReplica()));
+        } else if (!isWithinLossLimit(candidate) && !(isRunning && !donors().isEmpty())) {
+            return List.of(tooMuchLoss());
+        }
+        // an operator who names a candidate is told of a better one
+        boolean hasBetter =
+                !isRunning && !request.isForced() && donors().stream().anyMatch(replicas::isOnlyPassedOverByName);
+        return holders.stream()
+                .filter(holder -> (donors().isEmpty() || hasBetter) && !containsTransactionsOf(candidate, holder))
+                .map(holder -> new Blocker(
+                        Kind.POSSIBLE_DATA_LOSS,
+                        holder,
+                        PreflightText.hasMoreThanCandidate(holder, candidate, !hasBetter),
+                        force(candidate)))
+                .toList();
+    }
+
+    private Blocker tooMuchLoss() {
+        Ranking ranking = new Ranking(cluster, view);
+        HostPort best = replicas.eligible().stream()
+                .min(Comparator.comparingLong(ranking::missingTransactions).thenComparing(ranking))
+                .orElseThrow();
+        DataLoss lastWrites = situation.lastWrites();
+        ServerStatus status = at(best).server();
+        String cause = lastWrites.positions().isEmpty()
+                ? ReadinessText.LOSS_UNKNOWN
+                : ReadinessText.lacksWrites(
+                        best,
+                        lastWrites.transactions(status),
+                        lastWrites.millis(status).map(DataLoss::seconds).orElse(null));
+        boolean mayCatchUp = replicas.eligible().stream()
+                .map(this::at)
+                .anyMatch(each -> each.isConnected() && !master.equals(each.source()));
+        return new Blocker(
+                Kind.POSSIBLE_DATA_LOSS,
+                best,
+                ReadinessText.exceedsMaxDataLoss(
+                                cause, DataLoss.seconds(cluster.policy().maxDataLossMillis()))
+                        + (mayCatchUp ? ReadinessText.MAY_CATCH_UP : ""),
+                force(best));
+    }
+
+    /**
+     * The unreachable replicas that an operator's failover waits for. Once it runs, those are the replicas that were
+     * reachable when it began. A forced failover waits briefly, so that one slow response hides no loss.
+     */
+    private Stream<HostPort> unseenReplicas() {
+        Reparent running = situation.running();
+        boolean waits = request.isForced()
+                ? running != null && !situation.hasTakenLongerThan(Choice.RESCUE_TIMEOUT)
+                : !request.isAutomatic();
+        return view.servers().keySet().stream()
+                .filter(server -> waits && !server.equals(master) && !view.isReachable(server))
+                .filter(server -> running != null
+                        ? running.baseline().witnesses().contains(server)
+                        : !Replicas.isWithdrawn(cluster, server) && !cannotHoldOnlyCopy(server));
+    }
+
+    // ---- the size of the loss
+
+    /** The status of the server whose transactions the candidate will have when it is promoted. */
+    private ServerStatus expectedStatus(HostPort candidate) {
+        if (!mayLoseData() && !donors().isEmpty() && shortfall().isEmpty()) {
+            return at(donors().get(0)).server();
+        }
+        return Candidates.canDrain(at(candidate))
+                ? at(candidate).server()
+                : at(candidate).server().withoutRelayLog();
+    }
+
+    /** What the old master is known to have had. The losses of earlier failovers are not part of that. */
+    private GtidSet seenTransactions() {
+        String masterId = Divergence.of(cluster, view).idOf(master);
+        GtidSet seen = situation.lastWrites().transactions(ServerStatus.UNKNOWN);
+        for (HostPort server : view.reachable()) {
+            GtidSet held = at(server).server().retrieved().subtract(at(server).errant());
+            seen = seen.union(
+                    cluster.roles().of(server).verdict() instanceof Verdict.Consistent ? held : held.of(masterId));
+        }
+        return seen;
+    }
+
+    private List<String> caveats(HostPort candidate) {
+        List<String> caveats = new ArrayList<>();
+        new Prerequisites(cluster, view)
+                .hidingLossOn(candidate)
+                .forEach(each -> caveats.add(TimelineText.lostUnseen(each.server(), each.finding())));
+        MissingSchemas missing = cluster.roles().of(candidate).missingSchemas();
+        if (missing.excludesServer()) {
+            caveats.add(TimelineText.lostUnseen(candidate, SchemaText.lacks(missing)));
+        }
+        return caveats;
+    }
+
+    // ---- commands
+
+    /** The forced failover that would have a candidate; empty if there is none. */
+    public String forceAnyReplica() {
+        return view.reachable().stream()
+                .filter(server -> !server.equals(master) && replicas.canBeForced(server))
+                .min(Comparator.comparing((HostPort server) -> !replicas.canUseRelayLogOf(server))
+                        .thenComparing(server -> replicas.has(server, Kind.NO_PROMOTE))
+                        .thenComparing(new Ranking(cluster, view).mostCompleteFirst()))
+                .map(this::force)
+                .orElse("");
+    }
+
+    /** The command that overrides a blocker; empty while the master may be alive, or if it would repeat the request. */
+    public String force(@Nullable HostPort candidate) {
+        boolean isPointless = (situation.stage() instanceof Situation.Outlook outlook && !outlook.isMasterDead())
+                || (request.isForced() && candidate == null);
+        return isPointless ? "" : Commands.forceFailover(cluster.alias(), candidate);
+    }
+
+    private ProbeResult at(HostPort server) {
+        return view.get(server);
+    }
+}

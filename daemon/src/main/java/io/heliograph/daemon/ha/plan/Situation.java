@@ -1,0 +1,83 @@
+package io.heliograph.daemon.ha.plan;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.topology.DataLoss;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All that a {@link FailoverPlan} is made from.
+ *
+ * @param view the servers, with their errant transactions
+ * @param lastWrites the positions that the nodes have seen on the master
+ * @param millis the wall clock, for maintenance; in milliseconds since 1970
+ */
+public record Situation(
+        RegisteredCluster cluster,
+        ClusterView view,
+        Stage stage,
+        Fence fence,
+        DataLoss lastWrites,
+        Candidates.Observations observations,
+        long millis) {
+
+    /** When the plan is made. */
+    public sealed interface Stage {}
+
+    /**
+     * The readiness: the master is taken as dead, whatever the view shows.
+     *
+     * @param isMasterDead whether the nodes and the replicas agree that it is. Only then is a forced failover offered
+     */
+    public record Outlook(boolean isMasterDead) implements Stage {}
+
+    /** Before a failover begins, or for its dry run. */
+    public record Proposed() implements Stage {}
+
+    /**
+     * @param elapsed since this leader began or resumed the failover, without the time of hooks
+     * @param blockedAppliers the replicas that have a relay log to apply, and make no progress
+     */
+    public record Running(Reparent reparent, Duration elapsed, Set<HostPort> blockedAppliers) implements Stage {}
+
+    /** What keeps the old master from accepting writes, apart from the lack of semi-sync ACKs. */
+    public sealed interface Fence {}
+
+    /** No fence is known. */
+    public record Unfenced() implements Fence {}
+
+    /** The leader reads the master, and has made it read-only, or will do so. */
+    public record ReadOnly() implements Fence {}
+
+    /**
+     * @param ageMillis for how long the master has provably accepted no write
+     * @param proof a clause for the timeline
+     */
+    public record Stopped(long ageMillis, String proof) implements Fence {}
+
+    /** @param worstCaseMillis the period of writes that can be lost until the fence hook has stopped the master */
+    public record ByHook(long worstCaseMillis) implements Fence {}
+
+    HostPort master() {
+        return cluster.master().address();
+    }
+
+    /** Null unless the stage is {@link Running}. */
+    @Nullable
+    Reparent running() {
+        return stage instanceof Running running ? running.reparent() : null;
+    }
+
+    boolean hasTakenLongerThan(Duration duration) {
+        return stage instanceof Running running && running.elapsed().compareTo(duration) > 0;
+    }
+
+    /** Whether the master is only assumed to be dead. Its replicas then differ because their probes differ in age. */
+    boolean isMasterStillWriting() {
+        return stage instanceof Outlook && view.get(master()).writable();
+    }
+}

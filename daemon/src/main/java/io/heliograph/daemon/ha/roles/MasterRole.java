@@ -1,0 +1,93 @@
+package io.heliograph.daemon.ha.roles;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.plan.Action;
+import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+
+/** Finishes a promotion, and keeps the writable master committing. */
+final class MasterRole {
+
+    private final RoleRound round;
+    private final RegisteredCluster cluster;
+    private final RoleState state;
+    private final ClusterView view;
+    private final RoleMemory memory;
+    private final HostPort master;
+    private final SemiSyncSet semiSync;
+
+    MasterRole(RoleRound round) {
+        this.round = round;
+        this.cluster = round.cluster();
+        this.state = round.cluster().roles();
+        this.view = round.view();
+        this.memory = round.memory();
+        this.master = round.master();
+        this.semiSync = round.semiSync();
+    }
+
+    /** Ends the pending work of a new master whose semi-sync or scheduled events have been enabled. */
+    RoleState withFinishedPromotion(RoleState next) {
+        boolean hasSemiSync =
+                !inheritsSemiSync() || (round.at(master).server().isSemiSyncMaster() && semiSync.hasEnoughAcks());
+        RoleState rest = hasSemiSync ? next.withMasterState(its -> its.withSemiSyncToEnable(false)) : next;
+        return memory.hasEnabledEvents() ? rest.withMasterState(its -> its.withEventsToEnable(false)) : rest;
+    }
+
+    List<Action> maintainMaster() {
+        return round.at(master).writable()
+                ? Action.firstOf(semiSync::maintainMaster, this::inheritSemiSync, this::enableEvents, this::pollIfFull)
+                : List.of();
+    }
+
+    /** The next periodic probe of a refused replica can come only after the master has begun to commit alone. */
+    private List<Action> pollIfFull() {
+        ServerStatus status = round.at(master).server();
+        return state.isProtected() && status.usesConnections(100) && status.lacksSemiSyncClients()
+                ? Action.POLL
+                : List.of();
+    }
+
+    private boolean inheritsSemiSync() {
+        return state.master().mustEnableSemiSync() && !cluster.policy().isLossless();
+    }
+
+    /**
+     * Without lossless automatic failover, semi-sync is the operator's. But a promotion must not leave commits waiting
+     * without a replica.
+     */
+    private List<Action> inheritSemiSync() {
+        boolean isOn = round.at(master).server().isSemiSyncMaster();
+        return inheritsSemiSync() && (isOn ? semiSync.mustCommitAlone() : semiSync.hasEnoughAcks())
+                ? Action.run(master, new Operation.SetSemiSync(!isOn))
+                : List.of();
+    }
+
+    /** Only while commits can complete, because {@code ALTER EVENT} would block, too. */
+    private List<Action> enableEvents() {
+        Reparent reparent = cluster.reparentOrNull();
+        ServerStatus status = round.at(master).server();
+        boolean mayBlock = status.isSemiSyncMaster()
+                && status.semiSyncTimeoutMillis() > SemiSyncReplicas.ORDINARY_TIMEOUT_MILLIS
+                && !semiSync.hasEnoughAcks();
+        if (reparent == null || !state.master().mustEnableEvents() || mayBlock || !round.mayChange(master)) {
+            return List.of();
+        }
+        Set<String> disabled = memory.disabledEvents();
+        if (disabled != null || !cluster.servers().contains(reparent.from())) {
+            return Action.run(master, new Operation.EnableEvents(Objects.requireNonNullElse(disabled, Set.of())));
+        }
+        if (view.isReachable(reparent.from())) {
+            return List.of(new Action.ReadDisabledEvents(reparent.from()));
+        }
+        return memory.hasUnknownEvents() ? List.of() : Action.run(master, new Operation.EnableEvents(null));
+    }
+}

@@ -1,0 +1,191 @@
+package io.heliograph.daemon.ha.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.Step;
+import io.heliograph.command.Verdict;
+import io.heliograph.daemon.ha.model.Blocker;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The recorded verdict of each server. Most tests begin after a failover, with the old master dead. */
+class VerdictScenarioTest extends Scenario {
+
+    private void expectDiverged(SimServer server) {
+        sim.expect(server + " is diverged", 12_000, () -> stateOf(server).isDiverged());
+    }
+
+    private void expectConsistentReplica(SimServer server) {
+        sim.expect(
+                server + " is a consistent replica",
+                15_000,
+                () -> stateOf(server).verdict().equals(Verdict.CONSISTENT) && server.replicatesFrom(sim.master()));
+    }
+
+    /** The master dies with commits that no replica has received. */
+    private void killMasterWithUnsentCommits() {
+        SimServer master = sim.master();
+        List<Runnable> heals = sim.servers.all().stream()
+                .filter(each -> each != master)
+                .map(each -> sim.network.cut(Network.host(each), Network.host(master)))
+                .toList();
+        sim.run(500);
+        master.kill();
+        heals.forEach(Runnable::run);
+    }
+
+    @ParameterizedTest
+    @CsvSource({MARIADB + ", pause", MARIADB + ", maintenance", MYSQL + ", pause"})
+    void when_a_replica_commits_a_write_then_no_later_leader_promotes_it(String version, String meanwhile) {
+        startWithDb2AsMaster(Setup.semiSync(version, 4));
+        sim.operator.prefer(last);
+        sim.operator.pause(meanwhile.equals("pause") ? null : last, 15_000);
+
+        last.writeAsAdmin(transaction -> {});
+
+        expectDiverged(last);
+        sim.nodes.forEach(SimNode::restart);
+        sim.run(16_000);
+        db2.kill();
+        expectMaster(sim.db(3));
+        assertThat(stateOf(last).isDiverged()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_replica_commits_a_write_just_before_the_master_dies_then_it_is_not_promoted(String version) {
+        startWithDb2AsMaster(Setup.semiSync(version, 4));
+        sim.operator.prefer(last);
+
+        last.writeAsAdmin(transaction -> {});
+        sim.run(150); // on MariaDB, the master's next write hides it from the position
+        db2.kill();
+        assertThat(stateOf(last).isDiverged()).isFalse();
+
+        expectMaster(sim.db(3));
+        expectDiverged(last);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_replica_misses_a_failover_and_a_rebuild_then_it_is_unchecked_until_it_returns(String version) {
+        Setup setup = Setup.semiSync(version, 4);
+        setup.canRebuild = true;
+        setup.isAutoRebuild = true;
+        start(setup);
+        last.kill();
+        sim.expect("db4 leaves the set", 12_000, () -> !stateOf(last).isInSemiSyncSet());
+        killMasterWithUnsentCommits();
+        expectFailover();
+        db1.restart(true);
+        expectDiverged(db1);
+        expectConsistentReplica(db1);
+        assertThat(stateOf(last).isUnchecked()).isTrue();
+        assertThat(stateOf(last).verdict().gtids()).isNotEmpty();
+
+        last.restart(true);
+
+        expectConsistentReplica(last);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_an_unchecked_server_returns_without_a_master_then_only_force_promotes_it(String version) {
+        startWithDb2AsMaster(Setup.asynchronous(version, 2));
+        db2.kill();
+        db1.restart(true);
+        sim.run(8_000);
+
+        assertThat(sim.operator.dryRun("heliograph failover orders --candidate db1:3306"))
+                .extracting(Blocker::kind)
+                .contains(Blocker.Kind.UNCHECKED);
+        assertThat(sim.writable()).isEmpty();
+        heliograph("failover orders --candidate db1:3306 --force");
+        expectMaster(db1);
+        assertThat(stateOf(db1).verdict()).isEqualTo(Verdict.CONSISTENT);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_replica_has_had_the_id_of_the_master_then_it_is_diverged_until_the_operator_accepts_it(String version) {
+        startWithDb2AsMaster(Setup.semiSync(version, 4));
+        int ownId = last.backUp().id();
+        last.restartWithIdOf(db2);
+        expectDiverged(last);
+
+        last.restartWithId(ownId);
+
+        sim.expectAlways("the verdict stays", 10_000, () -> stateOf(last).isDiverged());
+        assertThat(ready().candidates()).doesNotContain(last.address());
+        heliograph("acknowledge orders --server db4:3306");
+        expectProtectionBy(last);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_replica_gets_the_id_of_a_dead_old_master_then_restarted_nodes_do_not_promote_it(String version) {
+        startWithDb2AsMaster(Setup.semiSync(version, 4));
+        sim.nodes.forEach(SimNode::restart);
+
+        last.restartWithIdOf(db1);
+
+        sim.run(12_000);
+        assertThat(ready().candidates()).containsExactly(sim.db(3).address());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_operator_accepts_an_old_master_that_still_differs_then_it_is_diverged_again(String version) {
+        start(Setup.semiSync(version, 3));
+        killMasterWithUnsentCommits();
+        expectFailover();
+        db1.restart(true);
+        expectDiverged(db1);
+
+        sim.log.commit(null, new Command.Acknowledge(Simulation.ALIAS, db1.address()));
+
+        assertThat(stateOf(db1).isDiverged()).isFalse();
+        expectDiverged(db1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_second_failover_follows_then_it_does_not_report_the_loss_of_the_first(String version) {
+        start(Setup.semiSync(version, 4));
+        sim.operator.prefer(db2);
+        killMasterWithUnsentCommits();
+        expectMaster(db2);
+        db1.restart(true);
+        expectDiverged(db1);
+        heliograph("acknowledge orders");
+        sim.applications.isIdle = true;
+        sim.run(4_000);
+
+        db2.kill();
+
+        assertThat(sim.operator.preflight(List.of("heliograph", "failover")).lostTransactions())
+                .isZero();
+        sim.expect("db2 is replaced", 12_000, () -> sim.master() != db2);
+        assertThat(stepTypes()).doesNotContain(Step.Type.DATA_LOSS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_master_that_was_promoted_by_hand_keeps_its_stopped_source_then_its_replicas_are_compared(
+            String version) {
+        start(Setup.asynchronous(version, 3));
+        sim.operator.pause(null, HOUR);
+        db1.kill();
+        sim.run(1_000);
+        sim.operator.promoteByHand(db2, true);
+        db2.changeSource(db1);
+
+        heliograph("publish orders db2:3306");
+
+        assertThat(stateOf(last).isUnchecked()).isTrue();
+        expectConsistentReplica(last);
+    }
+}

@@ -1,0 +1,407 @@
+package io.heliograph.command;
+
+import io.heliograph.net.HostPort;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the log records about one server. It is part of the {@link RoleState}. Immutable.
+ * {@code docs/design/server-state.md} has the diagram of its lifecycle.
+ *
+ * <p>The log stores the ordinals of the enums, so new values go last.
+ */
+public record ServerState(
+        Identity identity,
+        Verdict verdict,
+        SemiSyncRole semiSyncRole,
+        UnseenAcks unseenAcks,
+        Replacement replacement,
+        PendingWork pending,
+        Data data) {
+
+    /** The state of a server about which nothing is recorded. */
+    public static final ServerState INITIAL = new ServerState(
+            new Identity("", "", ""),
+            Verdict.CONSISTENT,
+            SemiSyncRole.OUTSIDE,
+            UnseenAcks.NONE,
+            Replacement.NONE,
+            new PendingWork(Rejoin.NONE, false, false, false),
+            new Data(Completeness.COMPLETE, NoLossProof.UNPROVEN, MissingSchemas.NOT_COMPARED, null));
+
+    /**
+     * @param id its {@code server_uuid} on MySQL, or {@code server_id} on MariaDB; empty until a leader has compared it
+     *     with the master
+     * @param acceptedGtids the transactions with that id which are part of the cluster's history
+     * @param runId the {@link KnownServer#runId} of the process that this state is about; empty if unknown
+     */
+    public record Identity(String id, String acceptedGtids, String runId) {}
+
+    /** Whether a replica is in the semi-sync set, and so may send ACKs. The master never is. */
+    public sealed interface SemiSyncRole {
+
+        SemiSyncRole OUTSIDE = new Outside();
+
+        record Outside() implements SemiSyncRole {}
+
+        /**
+         * @param isVerified false if it may have lost writes that it had acknowledged, by a restart or with its relay
+         *     log
+         * @param relayLog the relay log in which it keeps what it acknowledges
+         */
+        record Inside(boolean isVerified, RelayLog relayLog) implements SemiSyncRole {}
+    }
+
+    /**
+     * What tells whether a server can send ACKs while the leader does not reach it.
+     *
+     * @param formerSources earlier masters from which it has not been repointed; sorted. It is in the semi-sync set
+     *     again if one of them is promoted
+     * @param startsWithAcks whether its last process started with ACKs on, so that the next process may, too
+     * @param isDeclaredStopped whether the operator has declared it stopped, and the leader has not reached it since
+     */
+    public record UnseenAcks(List<HostPort> formerSources, boolean startsWithAcks, boolean isDeclaredStopped) {
+
+        static final UnseenAcks NONE = new UnseenAcks(List.of(), false, false);
+
+        public UnseenAcks {
+            formerSources = Monitoring.sorted(formerSources);
+        }
+    }
+
+    /** Whether the server is an old master that has not rejoined. */
+    public enum Replacement {
+        NONE,
+        /** No leader has seen it read-only since it was replaced. */
+        UNFENCED,
+        FENCED
+    }
+
+    /**
+     * The changes of its replication that any leader completes.
+     *
+     * @param startsReceiver whether the leader is to start its receiver. Any other stopped receiver is left to the
+     *     operator
+     * @param startsApplier the same for its applier
+     * @param isBelowDonor whether a failover has chosen a donor as its source. Unlike an intermediate master, a donor
+     *     is not kept
+     */
+    public record PendingWork(Rejoin rejoin, boolean startsReceiver, boolean startsApplier, boolean isBelowDonor) {}
+
+    /** Whether a server is to be repointed to the master: an old master, its replicas, or an orphan. */
+    public enum Rejoin {
+        NONE,
+        DUE,
+        /** It must first apply transactions that the master has purged from its binary log. */
+        NEEDS_PURGED
+    }
+
+    /**
+     * What is known about its data besides the verdict.
+     *
+     * @param rebuild the running or last one; null for none
+     */
+    public record Data(
+            Completeness completeness,
+            NoLossProof noLossProof,
+            MissingSchemas missingSchemas,
+            @Nullable Rebuild rebuild) {}
+
+    /** Whether a {@link Rebuild} may have erased its data. */
+    public enum Completeness {
+        COMPLETE,
+        /** Only a rebuild that finishes, or the operator, ends this. */
+        INCOMPLETE,
+        /** Incomplete, and a clone that is no longer wanted may still be running. */
+        ABANDONED_CLONE
+    }
+
+    /** The stages of the proof that no application was told of the transactions that only this server has. */
+    public sealed interface NoLossProof {
+
+        NoLossProof UNPROVEN = new Unproven();
+
+        record Unproven() implements NoLossProof {}
+
+        /**
+         * A lossless failover has replaced the server, and no leader has seen it read-only.
+         *
+         * @param wasSeenAwaitingAcks whether the replaced process has been seen again, still waiting for ACKs
+         */
+        record UntilFenced(boolean wasSeenAwaitingAcks) implements NoLossProof {}
+
+        /** @param fencedGtids its GTID set when a leader first saw it read-only; the proof covers no later write */
+        record Proven(String fencedGtids) implements NoLossProof {}
+    }
+
+    // ---- identity and verdict
+
+    public String runId() {
+        return identity.runId;
+    }
+
+    public boolean isDiverged() {
+        return verdict instanceof Verdict.Diverged;
+    }
+
+    public boolean isUnchecked() {
+        return verdict instanceof Verdict.Unchecked;
+    }
+
+    public ServerState withRunId(String runId) {
+        return with(new Identity(identity.id, identity.acceptedGtids, runId));
+    }
+
+    public ServerState withId(String id, String acceptedGtids) {
+        return with(new Identity(id, acceptedGtids, identity.runId));
+    }
+
+    /** The operator has checked its data. A difference that the next comparison still finds makes it diverged again. */
+    public ServerState acceptedByOperator() {
+        return withId(
+                        identity.id,
+                        isDiverged() ? union(identity.acceptedGtids, verdict.gtids()) : identity.acceptedGtids)
+                .with(Verdict.CONSISTENT)
+                .with(Completeness.COMPLETE)
+                .withMissingSchemas(missingSchemas().accepted());
+    }
+
+    /** Adds GTIDs that the server may hold. It becomes unchecked, unless it is diverged. */
+    ServerState suspectedOf(String gtids) {
+        return withSuspectGtids(union(verdict.gtids(), gtids));
+    }
+
+    /** Replaces the GTIDs of its verdict. It becomes unchecked, unless it is diverged. */
+    public ServerState withSuspectGtids(String gtids) {
+        return with(
+                verdict instanceof Verdict.Diverged diverged
+                        ? new Verdict.Diverged(diverged.cause(), gtids)
+                        : new Verdict.Unchecked(gtids));
+    }
+
+    /** The notation of GTID sets allows an origin to appear twice. */
+    private static String union(String gtids, String others) {
+        return gtids.isEmpty() || others.isEmpty() ? gtids + others : gtids + "," + others;
+    }
+
+    // ---- semi-sync
+
+    public boolean isInSemiSyncSet() {
+        return semiSyncRole instanceof SemiSyncRole.Inside;
+    }
+
+    /** False outside the semi-sync set. */
+    public boolean isUnverified() {
+        return semiSyncRole instanceof SemiSyncRole.Inside inside && !inside.isVerified;
+    }
+
+    /** {@link RelayLog#EMPTY} outside the semi-sync set. */
+    public RelayLog relayLog() {
+        return semiSyncRole instanceof SemiSyncRole.Inside inside ? inside.relayLog : RelayLog.EMPTY;
+    }
+
+    public List<HostPort> formerSources() {
+        return unseenAcks.formerSources;
+    }
+
+    public boolean startsWithAcks() {
+        return unseenAcks.startsWithAcks;
+    }
+
+    public boolean isDeclaredStopped() {
+        return unseenAcks.isDeclaredStopped;
+    }
+
+    /** A replica that enters the set is verified, because it has acknowledged nothing yet. */
+    public ServerState inSemiSyncSet(boolean isInside) {
+        return with(isInside ? new SemiSyncRole.Inside(!isUnverified(), relayLog()) : SemiSyncRole.OUTSIDE);
+    }
+
+    /** Has no effect outside the semi-sync set. */
+    public ServerState withVerified(boolean isVerified) {
+        return isInSemiSyncSet() ? with(new SemiSyncRole.Inside(isVerified, relayLog())) : this;
+    }
+
+    /** Has no effect outside the semi-sync set. */
+    public ServerState withRelayLog(RelayLog relayLog) {
+        return isInSemiSyncSet() ? with(new SemiSyncRole.Inside(!isUnverified(), relayLog)) : this;
+    }
+
+    public ServerState withFormerSources(List<HostPort> sources) {
+        return with(new UnseenAcks(sources, startsWithAcks(), isDeclaredStopped()));
+    }
+
+    public ServerState withStartsWithAcks(boolean starts) {
+        return with(new UnseenAcks(formerSources(), starts, isDeclaredStopped()));
+    }
+
+    public ServerState withDeclaredStopped(boolean isDeclared) {
+        return with(new UnseenAcks(formerSources(), startsWithAcks(), isDeclared));
+    }
+
+    /** Forgets all about its ACKs. Only a replaced master keeps its process, for the fence. */
+    ServerState withoutSemiSync() {
+        return with(SemiSyncRole.OUTSIDE).with(UnseenAcks.NONE).withRunId(isReplaced() ? runId() : "");
+    }
+
+    // ---- replacement and pending work
+
+    public boolean isReplaced() {
+        return replacement != Replacement.NONE;
+    }
+
+    public boolean isUnfenced() {
+        return replacement == Replacement.UNFENCED;
+    }
+
+    public boolean mustRejoin() {
+        return pending.rejoin != Rejoin.NONE;
+    }
+
+    public boolean needsPurged() {
+        return pending.rejoin == Rejoin.NEEDS_PURGED;
+    }
+
+    public boolean startsReceiver() {
+        return pending.startsReceiver;
+    }
+
+    public boolean startsApplier() {
+        return pending.startsApplier;
+    }
+
+    public boolean isBelowDonor() {
+        return pending.isBelowDonor;
+    }
+
+    /** Whether the leader must reconcile its cluster even without automatic failover. */
+    boolean hasPendingWork() {
+        return isReplaced()
+                || isUnchecked()
+                || mustRejoin()
+                || startsReceiver()
+                || startsApplier()
+                || hasAbandonedClone()
+                || hasNoAcknowledgedLoss()
+                || (data.rebuild != null && data.rebuild.isRunning());
+    }
+
+    /** Has no effect unless it is a replaced master. */
+    public ServerState fenced() {
+        return isReplaced() ? with(Replacement.FENCED) : this;
+    }
+
+    public ServerState withRejoin(boolean isDue) {
+        return isDue == mustRejoin() ? this : with(isDue ? Rejoin.DUE : Rejoin.NONE);
+    }
+
+    /** Has no effect unless it {@link #mustRejoin}. */
+    public ServerState withNeedsPurged(boolean needs) {
+        return mustRejoin() ? with(needs ? Rejoin.NEEDS_PURGED : Rejoin.DUE) : this;
+    }
+
+    public ServerState withStartsReceiver(boolean starts) {
+        return with(new PendingWork(pending.rejoin, starts, startsApplier(), isBelowDonor()));
+    }
+
+    public ServerState withStartsApplier(boolean starts) {
+        return with(new PendingWork(pending.rejoin, startsReceiver(), starts, isBelowDonor()));
+    }
+
+    public ServerState withBelowDonor(boolean isBelow) {
+        return with(new PendingWork(pending.rejoin, startsReceiver(), startsApplier(), isBelow));
+    }
+
+    /** It is to be repointed to the master, and both its threads are to be started. */
+    public ServerState rejoining() {
+        return withRejoin(true).withStartsReceiver(true).withStartsApplier(true);
+    }
+
+    /** It is neither repointed nor started. */
+    public ServerState withoutRepointing() {
+        return with(new PendingWork(Rejoin.NONE, false, false, isBelowDonor()));
+    }
+
+    // ---- data
+
+    public boolean isIncomplete() {
+        return data.completeness != Completeness.COMPLETE;
+    }
+
+    public boolean hasAbandonedClone() {
+        return data.completeness == Completeness.ABANDONED_CLONE;
+    }
+
+    /** Whether the proof of {@link NoLossProof} holds so far. */
+    public boolean hasNoAcknowledgedLoss() {
+        return !(data.noLossProof instanceof NoLossProof.Unproven);
+    }
+
+    public NoLossProof noLossProof() {
+        return data.noLossProof;
+    }
+
+    public MissingSchemas missingSchemas() {
+        return data.missingSchemas;
+    }
+
+    public @Nullable Rebuild rebuild() {
+        return data.rebuild;
+    }
+
+    public ServerState withIncomplete(boolean isIncomplete) {
+        return isIncomplete == isIncomplete()
+                ? this
+                : with(isIncomplete ? Completeness.INCOMPLETE : Completeness.COMPLETE);
+    }
+
+    public ServerState withMissingSchemas(MissingSchemas next) {
+        return with(new Data(data.completeness, data.noLossProof, next, data.rebuild));
+    }
+
+    public ServerState withRebuild(@Nullable Rebuild next) {
+        return with(new Data(data.completeness, data.noLossProof, data.missingSchemas, next));
+    }
+
+    // ---- copies
+
+    public ServerState with(Completeness next) {
+        return with(new Data(next, data.noLossProof, data.missingSchemas, data.rebuild));
+    }
+
+    public ServerState with(NoLossProof next) {
+        return with(new Data(data.completeness, next, data.missingSchemas, data.rebuild));
+    }
+
+    private ServerState with(Rejoin next) {
+        return with(new PendingWork(next, startsReceiver(), startsApplier(), isBelowDonor()));
+    }
+
+    private ServerState with(Identity next) {
+        return new ServerState(next, verdict, semiSyncRole, unseenAcks, replacement, pending, data);
+    }
+
+    public ServerState with(Verdict next) {
+        return new ServerState(identity, next, semiSyncRole, unseenAcks, replacement, pending, data);
+    }
+
+    private ServerState with(SemiSyncRole next) {
+        return new ServerState(identity, verdict, next, unseenAcks, replacement, pending, data);
+    }
+
+    private ServerState with(UnseenAcks next) {
+        return new ServerState(identity, verdict, semiSyncRole, next, replacement, pending, data);
+    }
+
+    public ServerState with(Replacement next) {
+        return new ServerState(identity, verdict, semiSyncRole, unseenAcks, next, pending, data);
+    }
+
+    private ServerState with(PendingWork next) {
+        return new ServerState(identity, verdict, semiSyncRole, unseenAcks, replacement, next, data);
+    }
+
+    private ServerState with(Data next) {
+        return new ServerState(identity, verdict, semiSyncRole, unseenAcks, replacement, pending, next);
+    }
+}

@@ -1,5 +1,7 @@
 package io.heliograph.daemon.ha.sim;
 
+import io.heliograph.command.Reparent;
+import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.sim.Faults.Kind;
 import java.util.HashSet;
@@ -87,11 +89,19 @@ final class OrdinaryFailures {
 
     /** The fence hook prolongs the failure of a master until its host has power again. */
     private void powerOnFencedServers() {
-        if (isHealing && !sim.cluster().isReparenting()) {
+        if (isHealing && (!sim.cluster().isReparenting() || exceedsMaxDataLoss())) {
             presentServers().stream()
                     .filter(each -> each.state() == SimServer.State.POWERED_OFF && sim.hooks.hasFenced(each))
                     .forEach(each -> each.restart(true));
         }
+    }
+
+    /** The master can have returned just before the hook stopped it, with more writes than a failover may lose. */
+    private boolean exceedsMaxDataLoss() {
+        Reparent.Wait wait = sim.reparent().progress().waitingFor();
+        return sim.cluster().policy().isAsynchronous()
+                && wait != null
+                && Blocker.of(wait).kind() == Blocker.Kind.POSSIBLE_DATA_LOSS;
     }
 
     private List<SimServer> presentServers() {

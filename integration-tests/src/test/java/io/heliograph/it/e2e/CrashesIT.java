@@ -21,6 +21,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntConsumer;
 import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.AfterEach;
@@ -192,6 +194,68 @@ class CrashesIT {
             restart.get();
         }
         heliograph("resume orders");
+    }
+
+    // ---- replicas of a busy master crash
+
+    /** A false verdict is permanent, so that the semi-sync set would never be complete again. */
+    @ParameterizedTest
+    @EnumSource
+    void when_replicas_crash_during_an_import_and_switchovers_then_none_is_called_diverged(Product product)
+            throws Exception {
+        start(product);
+        application.stop(); // the switchovers need a quiet master
+        servers.run(1, "create table imported (id int primary key)");
+        AtomicInteger imported = new AtomicInteger();
+        for (int round = 0; round < ALL.size(); round++) {
+            int master = master();
+            int crashing = replicasOf(master).get(0);
+            int next = replicasOf(master).get(1);
+            servers.run(
+                    next,
+                    "stop replica",
+                    "set global " + servers.either("slave_parallel_threads", "replica_parallel_workers") + " = 4",
+                    "start replica");
+            AtomicBoolean isImporting = new AtomicBoolean(true);
+            Future<?> importing = background.submit(() -> {
+                importRows(master, imported, isImporting);
+                return null;
+            });
+
+            int before = imported.get();
+            eventually(() -> assertThat(imported).hasValueGreaterThan(before + 100));
+            servers.kill(crashing);
+            servers.startAgain(crashing);
+            awaitProtection("after the crash of server " + crashing);
+            isImporting.set(false);
+            importing.get();
+
+            for (int replica : replicasOf(master)) {
+                eventually(() -> assertThat(servers.query(replica, "select count(*) from imported"))
+                        .isEqualTo(imported.toString()));
+            }
+            heliograph("switchover orders --ignore privileged-client --candidate " + servers.address(next));
+            awaitProtection("after the switchover to server " + next);
+        }
+
+        eventually(() -> assertThat(topology().path("conditions")).isEmpty());
+    }
+
+    /** Commits as fast as it can, in turn with its own GTIDs and those of a server outside the cluster. */
+    private void importRows(int master, AtomicInteger count, AtomicBoolean isImporting) throws SQLException {
+        try (Connection connection = servers.connect(master);
+                Statement statement = connection.createStatement()) {
+            while (isImporting.get()) {
+                int id = count.incrementAndGet();
+                statement.execute(servers.either(
+                        "set session server_id = 99",
+                        "set gtid_next = '99999999-9999-9999-9999-999999999999:" + id + "'"));
+                statement.execute("insert into imported values (" + id + ")");
+                statement.execute(
+                        servers.either("set session server_id = @@global.server_id", "set gtid_next = automatic"));
+                statement.execute("update imported set id = -id where id = " + id);
+            }
+        }
     }
 
     // ---- fixture

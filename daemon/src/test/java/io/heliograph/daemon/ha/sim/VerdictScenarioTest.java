@@ -5,8 +5,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.Command;
 import io.heliograph.command.Step;
 import io.heliograph.command.Verdict;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.Now;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.plan.Action;
+import io.heliograph.daemon.ha.plan.Leader;
+import io.heliograph.daemon.ha.roles.RoleMemory;
+import io.heliograph.daemon.ha.roles.Roles;
+import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -187,5 +198,37 @@ class VerdictScenarioTest extends Scenario {
 
         assertThat(stateOf(last).isUnchecked()).isTrue();
         expectConsistentReplica(last);
+    }
+
+    /** The master can commit a GTID of another server, as in an import, between its own read and a replica's. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_a_replica_is_ahead_in_one_round_then_only_the_next_read_of_the_master_decides(boolean hasMasterCaughtUp) {
+        startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
+        last.writeAsAdmin(transaction -> {});
+        ClusterView ahead = sim.operator.read();
+        ServerStatus master = db2.status();
+        ServerStatus later = ServerStatus.of(
+                        master.id(),
+                        master.runId(),
+                        master.position().union(last.status().position()))
+                .with(true, List.of());
+        ClusterView next = ahead.map(
+                (server, read) -> hasMasterCaughtUp && server.equals(db2.address()) ? read.withStatus(later) : read);
+        RoleMemory memory = new RoleMemory();
+
+        assertThat(recordsDivergence(ahead, memory)).isFalse();
+        assertThat(recordsDivergence(next, memory)).isEqualTo(!hasMasterCaughtUp);
+    }
+
+    private boolean recordsDivergence(ClusterView reads, RoleMemory memory) {
+        ClusterView view =
+                ClusterView.of(ClusterView.Basis.LOCKED_READS, sim.cluster().servers(), reads.servers());
+        Now now = new Now(new Moment(0), Instant.EPOCH);
+        memory.observeRound(sim.cluster(), new Sample<>(view, now.monotonic(), now.monotonic()), view, now);
+        return new Roles(sim.cluster(), view, view, memory, new Leader(sim.log.state(), 1, Set.of()), now)
+                .next().stream()
+                        .anyMatch(action -> action instanceof Action.CommitRoles commit
+                                && commit.state().of(last.address()).isDiverged());
     }
 }

@@ -143,7 +143,8 @@ public final class Preflight {
             checkMasterForSwitchover();
         }
         if (to == null) {
-
+            // --force does not override a changed identity, so that accepting the server is the way to a candidate
+            statuses.keySet().forEach(this::checkIdentity);
             blockers.add(new Blocker(
                     Kind.NO_CANDIDATE, null, PreflightText.NO_CANDIDATE, plan == null ? "" : forceCommand(plan)));
             candidates.all().forEach(this::checkReplica);
@@ -261,15 +262,19 @@ public final class Preflight {
         }
     }
 
-    /** Checks what every server that responds needs, whatever its role. */
-    private void checkServer(HostPort server, @Nullable HostPort to) {
-        ServerStatus status = status(server);
+    private void checkIdentity(HostPort server) {
         if (at(server).state() == ProbeResult.State.OTHER_IDENTITY && !(request.isFailover() && server.equals(from))) {
             block(
                     Kind.IDENTITY_CHANGED,
                     server,
                     PreflightText.identityChanged(server, Commands.acceptServer(cluster.alias(), server)));
         }
+    }
+
+    /** Checks what every server that responds needs, whatever its role. */
+    private void checkServer(HostPort server, @Nullable HostPort to) {
+        ServerStatus status = status(server);
+        checkIdentity(server);
         if (!server.equals(to)) {
             status.replicationBlockers()
                     .forEach(reason -> block(Candidates.kindOfSettings(status), server, server + " " + reason));

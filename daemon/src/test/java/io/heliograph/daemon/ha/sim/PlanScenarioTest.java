@@ -108,4 +108,19 @@ class PlanScenarioTest extends Scenario {
         heliograph("resume orders");
         sim.expectAlways("no failover begins", 10_000, () -> !sim.cluster().isReparenting());
     }
+
+    @Test
+    void when_the_last_replica_has_other_data_than_before_then_a_forced_failover_first_says_how_to_accept_it() {
+        db2.kill();
+        sim.db(3).kill();
+        SimServer.Backup own = last.backUp();
+        last.restore(new SimServer.Backup(
+                own.binlog().subList(0, 1), own.id(), own.starts(), own.timeline(), own.systemId()));
+
+        Blocker first =
+                sim.operator.dryRun("heliograph failover orders --force").get(0);
+
+        assertThat(first.kind()).isEqualTo(Blocker.Kind.IDENTITY_CHANGED);
+        assertThat(first.message()).endsWith("heliograph acknowledge orders --server db4:3306");
+    }
 }

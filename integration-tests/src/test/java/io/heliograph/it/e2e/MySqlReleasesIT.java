@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
+import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.daemon.TcpRelay;
 import io.heliograph.it.servers.Concurrently;
 import io.heliograph.it.servers.MariaDbReplicas;
@@ -135,10 +136,10 @@ class MySqlReleasesIT {
             await("automatic failover").atMost(SOON).untilAsserted(() -> node.patch(
                             CLUSTER, Map.of("autoFailover", true))
                     .orThrow());
-            upgrade(group, servers.get(1));
+            upgrade(group, application, servers.get(1));
             assertThat(topology(node).at("/readiness/candidate").asText())
                     .isEqualTo(servers.get(2).address());
-            upgrade(group, servers.get(2));
+            upgrade(group, application, servers.get(2));
 
             assertThat(node.post(CLUSTER + "/switchover", Map.of("dryRun", true))
                             .orThrow()
@@ -153,7 +154,7 @@ class MySqlReleasesIT {
                     .atMost(SOON)
                     .until(() ->
                             topology(node).at("/lastOperation/phase").asText().equals("done"));
-            upgrade(group, servers.get(0));
+            upgrade(group, application, servers.get(0));
 
             heliograph(group, "switchover orders --candidate " + servers.get(0).address());
             application.awaitWrites(20);
@@ -165,7 +166,10 @@ class MySqlReleasesIT {
         }
     }
 
-    private static void upgrade(HeliographGroup group, MySqlServer replica) throws SQLException {
+    private static void upgrade(HeliographGroup group, WritingApplication application, MySqlServer replica)
+            throws SQLException {
+        // an applier is hardly faster than the client, and would need longer for its backlog than the upgrade takes
+        application.setThrottled(true);
         HeliographNode node = group.awaitLeader();
         heliograph(group, "maintenance " + replica.address() + " --for 1h");
         await("the end of its ACKs").atMost(SOON).until(() -> isReadyWithout(node, "do not stop it"));
@@ -183,17 +187,18 @@ class MySqlReleasesIT {
                 .until(() -> replica.query("select @@version").startsWith("8.4"));
         replica.run("set global super_read_only = 1");
         heliograph(group, "resume --server " + replica.address());
-        await("its backlog")
-                .atMost(SOON)
-                .until(() -> node.get("/health/replica/orders/" + replica.address() + "?max-lag=1s")
-                                .status()
-                        == 200);
+        await("its backlog").atMost(SOON).untilAsserted(() -> {
+            JsonResponse health = node.get("/health/replica/orders/" + replica.address() + "?max-lag=1s");
+
+            assertThat(health.status()).as("%s", health).isEqualTo(200);
+        });
         await("its ACKs").atMost(SOON).untilAsserted(() -> {
             assertThat(replica.query("select @@rpl_semi_sync_replica_enabled")).isEqualTo("1");
             assertThat(topology(node).path("condition").asText())
                     .as("%s", topology(node))
                     .isEqualTo("none");
         });
+        application.setThrottled(false);
     }
 
     private static boolean isReadyWithout(HeliographNode node, String warning) {

@@ -29,6 +29,7 @@ final class WritingApplication implements AutoCloseable {
     private final List<Thread> clients = new ArrayList<>();
     private final AtomicInteger lastNumber = new AtomicInteger();
     private volatile boolean isStopped;
+    private volatile boolean isThrottled;
     private Duration outage = Duration.ZERO;
 
     /**
@@ -86,18 +87,24 @@ final class WritingApplication implements AutoCloseable {
                             master = server;
                             outage = pause;
                         }
-                        if (pause.compareTo(PAUSE) > 0) {
+                        if (!isThrottled && pause.compareTo(PAUSE) > 0) {
                             pauses.add(pause.toMillis());
                         }
                     }
                     // replicas on a slow disk or a busy machine must be able to keep up
-                    LockSupport.parkNanos(Patience.of(Duration.ofMillis(1)).toNanos());
+                    LockSupport.parkNanos(Patience.of(Duration.ofMillis(isThrottled ? 100 : 1))
+                            .toNanos());
                 }
             } catch (SQLException e) {
                 // read-only or down: pause before trying the next server, to leave CPU time for the reparent
                 LockSupport.parkNanos(5_000_000);
             }
         }
+    }
+
+    /** While it is throttled, each client writes at most ten rows a second, and no pauses are recorded. */
+    void setThrottled(boolean throttled) {
+        isThrottled = throttled;
     }
 
     synchronized Set<Integer> acknowledged() {

@@ -87,11 +87,15 @@ final class OtherTools {
     void attach(SimServer replica, SimServer source) {
         replica.beginReadOnly();
         if (hasMoreThan(replica, source) || promotions.hasLostData(replica) || !replica.isRunning()) {
-            sim.trace(replica + " is rebuilt");
-            replica.copyFrom(source);
-            promotions.onRebuilt(replica);
+            rebuild(replica, source);
         }
         repoint(replica, source);
+    }
+
+    void rebuild(SimServer server, SimServer donor) {
+        sim.trace(server + " is rebuilt");
+        server.copyFrom(donor);
+        promotions.onRebuilt(server);
     }
 
     /** Whether a server has transactions that the other one lacks, or whose GTIDs the other one has forgotten. */

@@ -218,6 +218,10 @@ final class PromotionHistory {
         }
         master.changeSource(null);
         master.setWritable();
+        // as a replica, a server would skip the transactions of its own that it lacks
+        others(master).stream()
+                .filter(each -> !each.isPostgres() && each.lacksOwnTransactionsOf(master))
+                .forEach(each -> tools.rebuild(each, master));
         others(master).forEach(each -> tools.attach(each, master));
         tools.promotions.onChosen(null);
         tools.promotions.onRebuilt(master); // whatever it has lost, the operators have made its data the cluster's

@@ -525,6 +525,7 @@ public final class Candidates {
                 : Replicas.isApplierRunning(probe);
         return isMeantToApply
                 && (recorded.startsReceiver()
+                        || Replicas.wasReceivingBeforeFailover(cluster, server, view)
                         || probe.server().sources().stream()
                                 .anyMatch(source -> source.isStarted() || source.hasEndedWithError()));
     }

@@ -7,6 +7,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
 import io.heliograph.command.ServerState;
+import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -171,6 +172,7 @@ public final class Replicas {
                     ProbeResult replica = view.get(server);
                     HostPort source = replica.source();
                     return isReceiverStarted(replica)
+                            || wasReceivingBeforeFailover(cluster, server, view)
                             || (source != null
                                     && isApplierRunning(replica)
                                     && (replica.server().sources().get(0).hasEndedWithError()
@@ -343,5 +345,16 @@ public final class Replicas {
         return cluster.master().address().equals(replica.source())
                 ? replica.server().relayLog()
                 : RelayLog.EMPTY;
+    }
+
+    /** Whether a failover that has promoted no server may have stopped this receiver. An abort leaves it stopped. */
+    public static boolean wasReceivingBeforeFailover(RegisteredCluster cluster, HostPort server, ClusterView view) {
+        Reparent last = cluster.reparentOrNull();
+        return last != null
+                && last.isFailover()
+                && last.baseline().runningReceivers().contains(server)
+                && last.timeline().stream().noneMatch(step -> step.type() == Step.Type.PROMOTED)
+                && isApplierRunning(view.get(server))
+                && !view.get(cluster.master().address()).writable();
     }
 }

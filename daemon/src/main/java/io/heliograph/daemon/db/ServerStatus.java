@@ -716,16 +716,7 @@ public record ServerStatus(
     }
 
     /**
-     * The errant transactions of a server that does not replicate, such as an old master. The master's own transactions
-     * do not count, because its status can be the older one.
-     */
-    public GtidSet errantComparedTo(ServerStatus master) {
-        GtidSet missing = retrieved().subtract(master.executed());
-        return missing.subtract(missing.of(master.id()));
-    }
-
-    /**
-     * The transactions of an old master that the current one lacks. Unlike {@link #errantComparedTo}, its size is their
+     * The transactions of an old master that the current one lacks. The size of the set is their
      * number on MariaDB, too.
      *
      * @param seenEarlier what the old master is known to have had, and may have lost in a crash

@@ -6,6 +6,7 @@ import io.heliograph.daemon.ha.model.Checklist.Need;
 import io.heliograph.daemon.ha.model.Checklist.State;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.plan.Request;
+import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.raft.ReplicatedLog;
 import java.util.Set;
@@ -80,7 +81,7 @@ public final class Doctor {
             try (PreflightServers connections = planner.connect(cluster)) {
                 new DoctorReplication(exam, connections)
                         .check(settings.replication().apply(cluster.alias()));
-                new DoctorSettings(exam, connections).check();
+                new DoctorSettings(exam, connections).check(Divergence.of(cluster, planner.view(cluster, connections)));
                 new DoctorOperations(exam, connections, controller, planner).check(allowedUsers);
                 accounts.describeNewServer(connections);
                 if (checksRebuild) {

@@ -7,6 +7,7 @@ import io.heliograph.daemon.db.client.LoginCheck;
 import io.heliograph.daemon.ha.model.Checklist.Need;
 import io.heliograph.daemon.ha.model.Checklist.State;
 import io.heliograph.daemon.ha.runtime.Doctor.User;
+import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
 import io.netty.util.NetUtil;
@@ -25,7 +26,7 @@ final class DoctorSettings {
         this.connections = connections;
     }
 
-    void check() {
+    void check(Divergence divergence) {
         boolean allowsNoDataLoss = exam.cluster.policy().maxDataLossMillis() == 0;
         ServerStatus source = connections.get(exam.master).last();
 
@@ -57,11 +58,8 @@ final class DoctorSettings {
             checkSettings(server, status, isPromotable);
 
             // the preflight checks report only that such a server does not replicate
-            GtidSet errant = status.errantComparedTo(source);
-            if (connections.statuses().containsKey(exam.master)
-                    && !server.equals(exam.master)
-                    && !status.isReplicating()
-                    && !errant.isEmpty()) {
+            GtidSet errant = divergence.extraOn(server);
+            if (!status.isReplicating() && !errant.isEmpty()) {
                 exam.add(
                         server,
                         Need.SWITCHOVER,

@@ -139,6 +139,15 @@ public final class Divergence {
                 hasIdOfMaster(server));
     }
 
+    /**
+     * The errant and suspect transactions to show for a server. A second writable server gets no verdict, because the
+     * operator may publish it. For such a server, these are the transactions that the live master lacks.
+     */
+    public GtidSet extraOn(HostPort server) {
+        GtidSet extra = differenceOf(server).extra();
+        return hasLiveMaster && Replicas.isPromoted(view.get(server)) ? extra.union(missingOnMaster(server)) : extra;
+    }
+
     /** Whether the master is live, and the server can get transactions only from its own cluster. */
     public boolean isComparable(HostPort server) {
         ProbeResult probe = view.get(server);

@@ -208,16 +208,15 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
     /** Null if they cannot be determined, and for the master. */
     private static @Nullable GtidSet errant(HostPort server, RegisteredCluster cluster, ClusterView view) {
         ProbeResult probe = view.get(server);
-        ProbeResult master = view.get(cluster.master().address());
         if (server.equals(cluster.master().address())
                 || !probe.isReachable()
                 || cluster.monitoring().orElseThrow().kind() != Monitoring.Kind.MYSQL) {
             return null;
-        } else if (probe.source() != null) {
-            return Divergence.of(cluster, view).differenceOf(server).extra();
         }
+        Divergence divergence = Divergence.of(cluster, view);
         // during a reparent, the new master's last probe can predate the old master's last transactions
-        return master.writable() && !cluster.isReparenting() ? probe.server().errantComparedTo(master.server()) : null;
+        boolean isKnown = probe.source() != null || (divergence.hasLiveMaster() && !cluster.isReparenting());
+        return isKnown ? divergence.extraOn(server) : null;
     }
 
     /** Null if the variables are unknown. */

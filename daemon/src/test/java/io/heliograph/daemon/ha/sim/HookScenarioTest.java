@@ -14,6 +14,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
+import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
 import java.util.List;
@@ -515,6 +516,40 @@ class HookScenarioTest extends Scenario {
         assertThat(sim.hooks.runs).extracting(run -> run.failure).containsExactly("killed");
         runShownCommand();
         expectMaster(db2, 20_000);
+    }
+
+    @Test
+    void when_the_fence_hook_stops_a_master_that_has_just_returned_then_the_maximum_data_loss_still_holds() {
+        start(Setup.asynchronous(MARIADB, 3).hook(FENCE, SLOW));
+        List<Runnable> cuts = List.of(cutFromMaster(db2), cutFromMaster(last));
+        Runnable isolation = isolateMasterWithApplication();
+        expectRunning(FENCE);
+        sim.run(SimHooks.SLOW_MILLIS - 3_000);
+        isolation.run();
+        sim.expect("the hook is killed", 3_000, () -> sim.hooks.running().isEmpty());
+
+        db1.powerOff(); // the hook had requested that already
+
+        expectNoPromotion(30_000);
+        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.POSSIBLE_DATA_LOSS);
+        cuts.forEach(Runnable::run);
+        db1.restart(true);
+        expectMaster(db1, 20_000);
+    }
+
+    @Test
+    void when_a_failover_is_aborted_with_stopped_receivers_then_the_next_one_promotes_and_starts_the_replicas() {
+        start(PRE_PROMOTE, SLOW);
+        db1.kill();
+        expectRunning(PRE_PROMOTE);
+        heliograph("abort orders");
+        sim.log.elect(sim.nodes.get(1));
+        expectNoPromotion(5_000);
+
+        heliograph("acknowledge orders");
+
+        expectMaster(db2, 30_000);
+        expectProtectionBy(last);
     }
 
     @Test

@@ -1,7 +1,5 @@
 package io.heliograph.daemon.ha.sim;
 
-import io.heliograph.command.Reparent;
-import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.sim.Faults.Kind;
 import java.util.HashSet;
@@ -47,6 +45,12 @@ final class OrdinaryFailures {
 
     private boolean isHealing;
 
+    /**
+     * Whether the last failure of an asynchronous cluster ended while the fence hook was running. The hook can then
+     * power off a master that has returned, which is a second failure (row 20 of risks.md).
+     */
+    private boolean hasEndedDuringFenceHook;
+
     OrdinaryFailures(Simulation sim, Faults faults, Liveness liveness, SplittableRandom random) {
         this.sim = sim;
         this.faults = faults;
@@ -85,23 +89,16 @@ final class OrdinaryFailures {
         sim.run(NOTICE_MILLIS);
         liveness.checkHealing(down.keySet());
         isHealing = false;
+        hasEndedDuringFenceHook = false;
     }
 
     /** The fence hook prolongs the failure of a master until its host has power again. */
     private void powerOnFencedServers() {
-        if (isHealing && (!sim.cluster().isReparenting() || exceedsMaxDataLoss())) {
+        if (isHealing && (!sim.cluster().isReparenting() || hasEndedDuringFenceHook)) {
             presentServers().stream()
                     .filter(each -> each.state() == SimServer.State.POWERED_OFF && sim.hooks.hasFenced(each))
                     .forEach(each -> each.restart(true));
         }
-    }
-
-    /** The master can have returned just before the hook stopped it, with more writes than a failover may lose. */
-    private boolean exceedsMaxDataLoss() {
-        Reparent.Wait wait = sim.reparent().progress().waitingFor();
-        return sim.cluster().policy().isAsynchronous()
-                && wait != null
-                && Blocker.of(wait).kind() == Blocker.Kind.POSSIBLE_DATA_LOSS;
     }
 
     private List<SimServer> presentServers() {
@@ -228,6 +225,8 @@ final class OrdinaryFailures {
         maybeChangeLeader();
         sim.run(faults.any(DURATIONS));
         sim.trace("END of the failure");
+        hasEndedDuringFenceHook = sim.cluster().policy().isAsynchronous()
+                && sim.hooks.running().stream().anyMatch(run -> run.call.hook() == Hook.FENCE);
         end.run();
     }
 

@@ -208,11 +208,17 @@ final class ApplyCommand extends ClientCommand {
         }
         if (!dryRun && current.isEmpty() && declaration.has("autoFailover")) {
             // if the servers are not ready for automatic failover, the cluster is at least monitored
-            put(api, alias, declaration.deepCopy().without("autoFailover"), report);
+            List<String> automation = List.of("autoFailover", "autoRebuild");
+            put(api, alias, declaration.deepCopy().without(automation), report);
             report.put("error", "is now monitored, but ");
+            // unlike a second declaration, a patch cannot register a cluster that has been removed meanwhile
+            String patch =
+                    StreamingJson.text(declaration.deepCopy().retain(automation).put("force", force));
+            addChangesAndWarnings(send(api, "PATCH", ClusterCommand.path(alias), patch), report);
+            report.remove("error");
+        } else {
+            put(api, alias, declaration, report);
         }
-        put(api, alias, declaration, report);
-        report.remove("error");
     }
 
     private void put(ApiClient api, String alias, ObjectNode declaration, ObjectNode report) {
@@ -220,6 +226,10 @@ final class ApplyCommand extends ClientCommand {
                 StreamingJson.text(declaration.deepCopy().put("dryRun", dryRun).put("force", force));
         JsonNode response = send(api, "PUT", ClusterCommand.path(alias) + "/declaration", body);
         report.put("master", response.path("master").textValue());
+        addChangesAndWarnings(response, report);
+    }
+
+    private static void addChangesAndWarnings(JsonNode response, ObjectNode report) {
         response.path("serverChanges")
                 .forEach(change -> report.withArrayProperty("serverChanges").add(change));
         response.path("warnings")

@@ -34,6 +34,7 @@ import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.ResultCodec;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
+import io.heliograph.kv.WriteSet;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.raft.GroupMember;
@@ -141,6 +142,20 @@ public final class WriteService {
         SetMaster command = new SetMaster(alias, prefix, resolved.masters().get(0), null, true, "", clock.millis(), 0);
         return (unresolvedOk ? Optional.<WriteOutcome>empty() : checkNew(alias, master, resolved))
                 .orElseGet(() -> warn(resolved, append(new AddCluster(command, settings))));
+    }
+
+    /** The outcome of a request that leaves this cluster as it is. Appends nothing, and does not block. */
+    public WriteOutcome.Committed unchanged(RegisteredCluster cluster) {
+        List<Entry> entries =
+                state.get().desired().get(cluster.head()).map(WriteSet::entries).orElse(List.of());
+        CommandResult.Done done = new CommandResult.Done(cluster.revision(), false, entries);
+        return new WriteOutcome.Committed(
+                done.revision(),
+                false,
+                entries,
+                List.of(),
+                heads(done, state.get().lastIndex()),
+                List.of());
     }
 
     /** Rejects a new cluster whose master cannot be resolved: its name is probably mistyped. */

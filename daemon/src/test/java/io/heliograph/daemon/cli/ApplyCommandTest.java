@@ -11,12 +11,14 @@ import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.auth.Tokens;
 import io.heliograph.daemon.db.client.FakeDatabase;
+import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
 import io.heliograph.daemon.http.server.RouteAccessTest;
 import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import io.heliograph.raft.CommitOutcome;
 import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
@@ -37,6 +39,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code apply} and {@code cluster export} against a node with a real HTTP server. */
 class ApplyCommandTest {
@@ -398,6 +402,62 @@ class ApplyCommandTest {
             assertThat(orders().servers()).hasSize(3);
             node = TestNode.alone(); // the trio closes its own nodes
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, has removed the cluster", "false, automatic failover of orders was not enabled"})
+    void when_a_removal_or_an_election_interrupts_a_declaration_then_it_is_a_conflict(boolean isRemoval, String error)
+            throws IOException {
+        use(TestNode.monitoring());
+        try (FakeDatabase one = new FakeDatabase(1, true);
+                FakeDatabase two = new FakeDatabase(2, true)) {
+            two.follow(one);
+            one.write();
+            afterRegistration(
+                    isRemoval
+                            ? this::removeOrders
+                            : () -> node.log.respondWith(
+                                    new CommitOutcome.Rejected(CommitOutcome.Reason.UNAVAILABLE, "no leader")));
+            String declaration = "{'servers':['%s','%s'],'autoFailover':true,'maxDataLoss':'5s'}"
+                    .formatted(one.address(), two.address())
+                    .replace('\'', '"');
+
+            Reply reply = node.client.call("PUT", "/v1/clusters/orders/declaration", declaration);
+
+            assertThat(reply.status()).isEqualTo(409);
+            assertThat(reply.body()).contains(error);
+        }
+    }
+
+    @Test
+    void when_a_new_cluster_is_removed_before_its_automatic_failover_is_enabled_then_it_stays_removed()
+            throws IOException {
+        use(TestNode.monitoring());
+        try (FakeDatabase one = new FakeDatabase(1, true);
+                FakeDatabase two = new FakeDatabase(2, true)) {
+            two.follow(one);
+            one.write();
+            afterRegistration(this::removeOrders);
+
+            expectFailed(
+                    apply("orders: {" + servers(one, two) + ", auto-failover: true, max-data-loss: 5s}"), "orders");
+
+            assertThat(clusters().all()).isEmpty();
+        }
+    }
+
+    private void removeOrders() {
+        node.masters.append(new Command.RemoveCluster("orders"));
+    }
+
+    /** Runs once, before the registration has its response. */
+    private void afterRegistration(Runnable action) {
+        node.log.afterCommand = command -> {
+            if (command instanceof Command.AddCluster) {
+                node.log.afterCommand = next -> {};
+                action.run();
+            }
+        };
     }
 
     @Test

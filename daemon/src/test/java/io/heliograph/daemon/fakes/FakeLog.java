@@ -1,5 +1,6 @@
 package io.heliograph.daemon.fakes;
 
+import io.heliograph.command.Command;
 import io.heliograph.command.Command.Barrier;
 import io.heliograph.command.Command.BeginGroup;
 import io.heliograph.command.CommandCodec;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -63,6 +65,9 @@ public final class FakeLog implements ReplicatedLog {
     private volatile boolean isClosed;
     private long index;
     private int appended;
+
+    /** Runs after each command that is applied; a test injects the command of another client here. */
+    public volatile Consumer<Command> afterCommand = command -> {};
 
     public FakeLog(String self, StateMachine machine) {
         this.self = self;
@@ -185,7 +190,9 @@ public final class FakeLog implements ReplicatedLog {
         group.values().stream()
                 .filter(log -> log != this && !log.isClosed)
                 .forEach(log -> log.machine.apply(index, command));
-        return new Committed(index, new ResultBytes(result));
+        Committed committed = new Committed(index, new ResultBytes(result));
+        afterCommand.accept(CommandCodec.decode(command));
+        return committed;
     }
 
     @Override

@@ -20,7 +20,7 @@ import java.util.List;
  * with these revisions would reject.
  *
  * <p>{@link RegisterCheck} looks for an order of the master changes by itself, so that a wrong revision cannot hide a
- * lost one.
+ * lost one. It alone checks the clusters that are added and removed, because a removal has no revision.
  *
  * <p>A node serves reads from its applied state, so they may be stale. {@link ReadCheck} checks that a read returns a
  * written value, and that a node never returns an older value than before.
@@ -28,7 +28,8 @@ import java.util.List;
 final class Checker {
     private Checker() {}
 
-    static List<Violation> check(CheckerInput input) {
+    static List<Violation> check(CheckerInput all) {
+        CheckerInput input = all.withoutTransientClusters();
         WriteIndex writes = new WriteIndex(input);
         List<Violation> found = new ArrayList<>(writes.violations());
         found.addAll(OrderCheck.check(input, writes));
@@ -37,7 +38,7 @@ final class Checker {
         found.addAll(RefusalCheck.check(input, writes));
         found.addAll(ReadCheck.check(input, writes));
         found.addAll(AgreementCheck.check(input));
-        found.addAll(RegisterCheck.check(input));
+        found.addAll(RegisterCheck.check(all));
         return found.stream().distinct().toList();
     }
 }

@@ -16,4 +16,14 @@ record CheckerInput(
         long newest = states.stream().mapToLong(FinalState::lastApplied).max().orElse(0);
         return states.stream().filter(state -> state.lastApplied() == newest).toList();
     }
+
+    CheckerInput withoutTransientClusters() {
+        return new CheckerInput(
+                operations.stream()
+                        .filter(each -> !Requests.isTransient(each.key()))
+                        .toList(),
+                states,
+                changes,
+                changesCompleteFrom);
+    }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.it.faults.Violation.Category;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class CheckerTest {
@@ -54,6 +55,26 @@ class CheckerTest {
                         .holds(MASTER, "m5", 0)
                         .checkWithoutRevisions())
                 .isEmpty();
+    }
+
+    @Test
+    void when_one_addition_overlaps_two_successful_removals_then_no_order_fits() {
+        Operation addition = ofTransientCluster(Operation.Kind.ADD, "m1", 0, 100);
+        Operation first = ofTransientCluster(Operation.Kind.REMOVE, null, 10, 20);
+        Operation second = ofTransientCluster(Operation.Kind.REMOVE, null, 30, 40);
+        Operation another = ofTransientCluster(Operation.Kind.ADD, "m2", 0, 100);
+
+        assertThat(RegisterCheck.check(new CheckerInput(List.of(addition, first, second), List.of(), List.of(), 0)))
+                .hasSize(1);
+        assertThat(RegisterCheck.check(
+                        new CheckerInput(List.of(addition, first, second, another), List.of(), List.of(), 0)))
+                .isEmpty();
+    }
+
+    private static Operation ofTransientCluster(Operation.Kind kind, @Nullable String master, long start, long end) {
+        String key = Requests.MASTERS + Requests.TRANSIENT;
+        return new Operation(
+                start, kind, key, master, null, 0, "dc1", start, end, Operation.Outcome.DONE, 0, null, "200");
     }
 
     @Test

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id unique in the run
  * @param key key that was written or read; for a cluster, the key of its master
- * @param value value to write, unique in the run; null for reads
+ * @param value value to write, unique in the run; null for reads and removals
  * @param expected expected master of a conditional publish, otherwise null
  * @param generation the request's generation; 0 for none
  * @param node id of the node that received the request
@@ -36,6 +36,10 @@ record Operation(
         PUT,
         REGISTER,
         PUBLISH,
+        /** Counts as refused if the cluster exists; {@code seen} is then its master. */
+        ADD,
+        /** {@code seen} is empty if it was refused because the cluster does not exist. */
+        REMOVE,
         READ
     }
 

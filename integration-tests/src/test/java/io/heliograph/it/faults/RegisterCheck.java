@@ -26,8 +26,9 @@ final class RegisterCheck {
 
     /**
      * @param done operations that have taken effect, by their position in the list
+     * @param master the published one; a removal leaves it in the keys
      */
-    private record Step(BitSet done, @Nullable String master, long generation) {}
+    private record Step(BitSet done, @Nullable String master, long generation, boolean isRegistered) {}
 
     private final List<Operation> operations;
     /** Null if no node has the key. */
@@ -62,8 +63,10 @@ final class RegisterCheck {
             seen.add(String.valueOf(last));
             // a write of unknown outcome whose value was never read may still have raised the generation
             List<Operation> relevant = all.stream()
-                    .filter(each ->
-                            each.outcome() != Outcome.UNKNOWN || each.generation() > 0 || seen.contains(each.value()))
+                    .filter(each -> each.outcome() != Outcome.UNKNOWN
+                            || each.generation() > 0
+                            || Requests.isTransient(key)
+                            || seen.contains(each.value()))
                     .sorted(Comparator.comparingLong(Operation::start))
                     .toList();
             String problem = new RegisterCheck(relevant, last).problem();
@@ -76,7 +79,7 @@ final class RegisterCheck {
 
     /** Empty if a linearization exists. */
     private String problem() {
-        Deque<Step> open = new ArrayDeque<>(List.of(new Step(new BitSet(), null, 0)));
+        Deque<Step> open = new ArrayDeque<>(List.of(new Step(new BitSet(), null, 0, false)));
         Set<Step> visited = new HashSet<>();
         Step furthest = open.getFirst();
         while (!open.isEmpty()) {
@@ -131,11 +134,17 @@ final class RegisterCheck {
         Operation operation = operations.get(number);
         boolean isLate = operation.generation() > 0 && operation.generation() <= at.generation();
         boolean isOther = operation.expected() != null && !operation.expected().equals(at.master());
-        boolean isAccepted = !isLate && !isOther;
+        boolean isAccepted =
+                switch (operation.kind()) {
+                    case ADD -> !at.isRegistered();
+                    case REMOVE -> at.isRegistered();
+                    default -> !isLate && !isOther;
+                };
         boolean isRight =
                 switch (operation.outcome()) {
                     case DONE -> isAccepted;
-                    case REFUSED -> !isAccepted && Objects.equals(operation.seen(), at.master());
+                    case REFUSED -> !isAccepted
+                            && Objects.equals(operation.seen(), at.isRegistered() ? at.master() : "");
                     case UNKNOWN -> true;
                 };
         if (!isRight) {
@@ -143,8 +152,11 @@ final class RegisterCheck {
         }
         BitSet done = (BitSet) at.done().clone();
         done.set(number);
-        return isAccepted
-                ? new Step(done, operation.value(), Math.max(at.generation(), operation.generation()))
-                : new Step(done, at.master(), at.generation());
+        if (!isAccepted) {
+            return new Step(done, at.master(), at.generation(), at.isRegistered());
+        }
+        return operation.kind() == Operation.Kind.REMOVE
+                ? new Step(done, at.master(), 0, false)
+                : new Step(done, operation.value(), Math.max(at.generation(), operation.generation()), true);
     }
 }

@@ -6,6 +6,7 @@ import io.heliograph.it.faults.Client.Response;
 import io.heliograph.it.faults.Operation.Kind;
 import io.heliograph.it.faults.Operation.Outcome;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
@@ -15,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 final class Requests {
     /** Prefix of the keys of masters. */
     static final String MASTERS = "mysql/master/";
+
+    /** Prefix of the aliases of the clusters that are added and removed. */
+    static final String TRANSIENT = "transient";
 
     private final Client client;
     private final History history;
@@ -66,6 +70,24 @@ final class Requests {
         return send(node, intent, "PUT", "/v1/clusters/" + alias + "/master", Client.json(body));
     }
 
+    CompletableFuture<Operation> add(FaultNode node, String alias, boolean hasReplica) {
+        long id = history.nextId();
+        String master = uniqueMaster(id);
+        List<String> replicas = hasReplica ? List.of(uniqueMaster(history.nextId())) : List.of();
+        String body = Client.json(Map.of("master", master, "servers", replicas));
+        return send(
+                node, new Intent(id, Kind.ADD, MASTERS + alias, master, null, 0), "PUT", "/v1/clusters/" + alias, body);
+    }
+
+    CompletableFuture<Operation> remove(FaultNode node, String alias) {
+        Intent intent = new Intent(history.nextId(), Kind.REMOVE, MASTERS + alias, null, null, 0);
+        return send(node, intent, "DELETE", "/v1/clusters/" + alias, null);
+    }
+
+    static boolean isTransient(String key) {
+        return key.startsWith(MASTERS + TRANSIENT);
+    }
+
     CompletableFuture<Operation> read(FaultNode node, String key) {
         Intent intent = new Intent(history.nextId(), Kind.READ, key, null, null, 0);
         return send(node, intent, "GET", "/v1/kv/" + key, null);
@@ -103,6 +125,13 @@ final class Requests {
         long revision = outcome == Outcome.DONE ? body.path("revision").asLong() : 0;
         String field = intent.kind() == Kind.READ ? "value" : "actual";
         String seen = body.path(field).isTextual() ? body.path(field).asText() : null;
+        String master = body.at("/entries/0/value").asText();
+        if (intent.kind() == Kind.ADD && outcome == Outcome.DONE && !master.equals(intent.value())) {
+            outcome = Outcome.REFUSED;
+            seen = master;
+        } else if (intent.kind() == Kind.REMOVE && response.status() == 404) {
+            seen = "";
+        }
         String changed = body.path("changed").isBoolean() ? ", changed " + body.path("changed") : "";
         String problem =
                 body.path("detail").isTextual() ? ": " + body.path("detail").asText() : "";

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
  *
  * <p>Writers share a few keys and clusters, and each waits for the response before its next request. In addition, a
  * probe writes a new key every {@value #PROBE_MILLIS} ms without waiting for earlier responses, so that writes never
- * pause. Each acknowledged key must exist at the end.
+ * pause. Each acknowledged key must exist at the end. Other clients add and remove one cluster concurrently.
  */
 final class Workload {
     static final List<String> ALIASES = List.of("faults1", "faults2", "faults3");
@@ -25,6 +25,7 @@ final class Workload {
             List.of("faults/shared/a", "faults/shared/b", "faults/shared/c", "faults/shared/d");
     private static final int WRITERS = 6;
     private static final int READERS = 2;
+    private static final int REGISTRARS = 4;
     private static final int MAX_PAUSE_MILLIS = 200;
     private static final long PROBE_MILLIS = 100;
     private static final int MAX_OPEN_PROBES = 200;
@@ -38,6 +39,7 @@ final class Workload {
     private final Map<String, String> masters = new ConcurrentHashMap<>();
     private final AtomicLong onceKeys = new AtomicLong();
     private final AtomicLong generations = new AtomicLong();
+    private final AtomicLong transientNumber = new AtomicLong();
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean stopped;
 
@@ -56,6 +58,10 @@ final class Workload {
         for (int i = 0; i < READERS; i++) {
             Random random = new Random(seed + 1_000 + i);
             thread("reader-" + i, () -> read(random));
+        }
+        for (int i = 0; i < REGISTRARS; i++) {
+            Random random = new Random(seed + 3_000 + i);
+            thread("registrar-" + i, () -> addAndRemove(random));
         }
         thread("probe", () -> probe(new Random(seed + 2_000)));
     }
@@ -96,6 +102,25 @@ final class Workload {
                 rememberMaster(alias, done);
             }
             sleep(random.nextInt(MAX_PAUSE_MILLIS));
+        }
+    }
+
+    private void addAndRemove(Random random) {
+        while (!stopped) {
+            FaultNode node = choose(random);
+            long number = transientNumber.get();
+            String alias = Requests.TRANSIENT + number;
+            Operation done = (random.nextBoolean()
+                            ? requests.add(node, alias, random.nextInt(4) == 0)
+                            : requests.remove(node, alias))
+                    .join();
+            avoidIfUnreachable(node, done);
+            if (done.outcome() == Operation.Outcome.UNKNOWN) {
+                // such a request could explain any later anomaly, so the clients continue with another alias
+                transientNumber.compareAndSet(number, number + 1);
+            }
+            // all registrars wake at the same time, so that their requests overlap
+            sleep(MAX_PAUSE_MILLIS - TimeUnit.NANOSECONDS.toMillis(clock.getAsLong()) % MAX_PAUSE_MILLIS);
         }
     }
 

@@ -34,7 +34,7 @@ final class WriteIndex {
                         Requests.MASTERS + each.alias(), each.to(), each.revision(), "the history, " + each));
         for (FinalState state : input.states()) {
             state.entries().forEach((key, entry) -> {
-                if (isWorkloadKey(key)) {
+                if (isWorkloadKey(key) && !Requests.isTransient(key)) {
                     recordSeen(key, entry.value(), entry.revision(), "the final state of " + state.node());
                 }
             });

@@ -149,7 +149,7 @@ public record DeclarationsApi(
             Map<HostPort, ProbeResult> probes,
             boolean isForced) {
         return settings.register(
-                new SettingsApi.NewCluster(alias, master, false, () -> declared),
+                new SettingsApi.NewCluster(alias, master, false, declared),
                 cluster -> patch(cluster, declared, isForced),
                 next -> probes.values());
     }

@@ -55,8 +55,6 @@ public record SettingsApi(
         ClusterJson json,
         DryRuns dryRuns) {
 
-    private static final int MAX_REGISTRATIONS = 5;
-
     public void addTo(Router router) {
         router.addSlow("PUT", "/v1/clusters/{alias}", RouteAccess.WRITE, this::add)
                 .addSlow("PATCH", "/v1/clusters/{alias}", RouteAccess.ADMIN, this::configure)
@@ -87,65 +85,68 @@ public record SettingsApi(
                 body, Stream.concat(Stream.of(master), servers.stream()).toList());
         return write(request, alias, () -> {
             ClustersApi.checkOwnership(request, service, alias, master);
+            RegisteredCluster known = node.state().clusters().get(alias).orElse(null);
+            if (known != null && !servers.isEmpty()) {
+                return addServers(known, master, patch);
+            }
             return register(
                     new NewCluster(
-                            alias,
-                            master,
-                            unresolvedOk,
-                            () -> servers.isEmpty() ? null : checkNew(alias, master, patch)),
-                    cluster -> servers.isEmpty() ? null : patch,
+                            alias, master, unresolvedOk, servers.isEmpty() ? null : checkNew(alias, master, patch)),
+                    cluster -> patch,
                     next -> probe(alias, next.kind(), next.servers()));
         });
     }
 
-    /**
-     * @param settings checks and returns them, whenever the cluster is about to be created; null for an unmonitored one
-     */
-    record NewCluster(
-            String alias, HostPort master, boolean unresolvedOk, Supplier<@Nullable ClusterSettings> settings) {}
+    /** Never registers the cluster, so it cannot undo a concurrent removal. */
+    private WriteOutcome addServers(RegisteredCluster cluster, HostPort namedMaster, SettingsPatch patch) {
+        WriteOutcome.Committed unchanged = warnOfOtherMaster(cluster, namedMaster, service.unchanged(cluster));
+        ClusterSettings current = cluster.settings().orElse(null);
+        return Objects.equals(current, patch.applyTo(current, cluster.master().address()))
+                ? unchanged
+                : combined(cluster.alias(), unchanged, apply(cluster, patch));
+    }
+
+    /** @param settings null for an unmonitored cluster */
+    record NewCluster(String alias, HostPort master, boolean unresolvedOk, @Nullable ClusterSettings settings) {}
 
     /**
-     * Registers a new cluster together with its settings, as one command. A second command is needed only to enable
-     * automatic failover, or to change a cluster that exists. If the cluster is removed between the two, it is
-     * registered again.
+     * Registers a new cluster together with its settings, as one command that is never repeated. A second command
+     * enables automatic failover, or applies the settings if another request has registered the cluster first.
      *
-     * @param change of the second command; null for none
+     * @param change of the second command
      * @param prober see {@link #apply}
+     * @return a conflict if the cluster is removed before the second command
      */
     WriteOutcome register(
             NewCluster wanted,
-            Function<RegisteredCluster, @Nullable SettingsPatch> change,
+            Function<RegisteredCluster, SettingsPatch> change,
             Function<ClusterSettings, Collection<ProbeResult>> prober) {
         String alias = wanted.alias();
-        for (int attempt = 0; attempt < MAX_REGISTRATIONS; attempt++) {
-            ClusterSettings settings = node.state().clusters().get(alias).isPresent()
-                    ? null
-                    : wanted.settings().get();
-            WriteOutcome first =
-                    service.add(alias, wanted.master(), wanted.unresolvedOk(), withoutAutoFailover(settings));
-            if (!(first instanceof WriteOutcome.Committed added)) {
-                return first;
-            }
-            if (added.changed() && settings != null) {
-                added = added.with(loginWarnings(alias, settings, prober.apply(settings)))
-                        .with(dataCentreWarnings(alias, null, settings));
-                if (!settings.policy().isAutomatic()) {
-                    return added;
-                }
-            }
-            RegisteredCluster cluster = node.state().clusters().get(alias).orElse(null);
-            if (cluster != null) {
-                added = warnOfOtherMaster(cluster, wanted.master(), added);
-                SettingsPatch patch = change.apply(cluster);
-                WriteOutcome both = patch == null ? added : combined(added, apply(cluster, patch, prober));
-                if (!(both instanceof WriteOutcome.Refused refused && refused.reason() == Reason.UNKNOWN_CLUSTER)) {
-                    return both;
-                }
-            }
+        ClusterSettings settings = wanted.settings();
+        WriteOutcome first = service.add(alias, wanted.master(), wanted.unresolvedOk(), withoutAutoFailover(settings));
+        if (!(first instanceof WriteOutcome.Committed added)) {
+            return first;
         }
+        if (added.changed() && settings != null) {
+            added = added.with(loginWarnings(alias, settings, prober.apply(settings)))
+                    .with(dataCentreWarnings(alias, null, settings));
+        }
+        RegisteredCluster cluster = node.state().clusters().get(alias).orElse(null);
+        if (!added.changed() && cluster != null) {
+            added = warnOfOtherMaster(cluster, wanted.master(), added);
+        }
+        if (settings == null || (added.changed() && !settings.policy().isAutomatic())) {
+            return added;
+        }
+        return cluster == null
+                ? removedMeanwhile(alias)
+                : combined(alias, added, apply(cluster, change.apply(cluster), prober));
+    }
+
+    private static WriteOutcome removedMeanwhile(String alias) {
         return new WriteOutcome.Refused(
                 Reason.CONCURRENT_CHANGE,
-                "the cluster '" + alias + "' keeps being removed by other requests; try again",
+                "another request has removed the cluster '" + alias + "' meanwhile; add it again if it is still needed",
                 null);
     }
 
@@ -165,7 +166,14 @@ public record SettingsApi(
     }
 
     /** The outcome of registering a cluster and then configuring it. */
-    private static WriteOutcome combined(WriteOutcome.Committed added, WriteOutcome configured) {
+    private static WriteOutcome combined(String alias, WriteOutcome.Committed added, WriteOutcome configured) {
+        if (configured instanceof WriteOutcome.Refused refused && refused.reason() == Reason.UNKNOWN_CLUSTER) {
+            return removedMeanwhile(alias);
+        } else if (added.changed() && configured instanceof WriteOutcome.Unavailable unavailable) {
+            // clients repeat an unavailable write, because it has changed nothing
+            return new WriteOutcome.Refused(
+                    "automatic failover of " + alias + " was not enabled: " + unavailable.message());
+        }
         return configured instanceof WriteOutcome.Committed second
                 ? new WriteOutcome.Committed(
                                 added.revision(),

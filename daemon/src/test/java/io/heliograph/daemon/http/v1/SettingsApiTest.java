@@ -3,6 +3,7 @@ package io.heliograph.daemon.http.v1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.SemiSync;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Adding, configuring and pausing clusters, on a node that cannot log in to any database. */
 class SettingsApiTest {
@@ -123,6 +125,30 @@ class SettingsApiTest {
             assertThat(node.state.machine().state().clusters().all())
                     .allMatch(cluster -> cluster.monitoring().isPresent());
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"'master':'db1:3306'", ADD})
+    void when_a_removal_follows_the_registration_then_the_cluster_is_not_registered_again(String fields) {
+        node.log.afterCommand = command -> {
+            node.log.afterCommand = next -> {};
+            node.masters.append(new Command.RemoveCluster("users"));
+        };
+
+        JsonNode added = succeed("PUT", "/v1/clusters/users", fields);
+
+        assertThat(added.path("changed").asBoolean()).isTrue();
+        assertThat(node.client.get("/v1/clusters/users").status()).isEqualTo(404);
+    }
+
+    @Test
+    void when_servers_are_added_to_a_registered_cluster_then_one_command_is_appended() {
+        int appended = node.log.appended();
+
+        JsonNode added = succeed("PUT", ORDERS, "'master':'db1:3306','servers':['db4:3306']");
+
+        assertThat(node.log.appended()).isEqualTo(appended + 1);
+        assertThat(added.at("/entries/0/value").asText()).isEqualTo("db1:3306");
     }
 
     @Test

@@ -8,6 +8,7 @@ import io.heliograph.daemon.cli.client.Endpoint;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.StreamingJson;
+import io.heliograph.daemon.text.OrchestratorReplacements;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -78,7 +79,8 @@ record OrchestratorCommands(Main options) {
                     required(options.instance, command, "-i"), required(options.alias, command, "-alias"));
             case "which-api" -> TextNode.valueOf(leadersEndpoint() + "/api");
             case "api" -> any(required(options.path, command, "--path"));
-            default -> throw CliException.usage("-c supports " + KNOWN + ", not '" + command + "'");
+            default -> throw CliException.usage(
+                    "-c supports " + KNOWN + ", not '" + command + "'; " + OrchestratorReplacements.adviceFor(command));
         };
     }
 
@@ -134,7 +136,14 @@ record OrchestratorCommands(Main options) {
 
     private JsonNode forget(String hint) {
         ApiClient api = api();
-        write(api, "DELETE", clusterPath(api, hint), "");
+        JsonNode cluster = clusterInfo(api, hint);
+        String alias = cluster.path("ClusterAlias").asText();
+        // orchestrator takes a replaced master for a cluster of its own, which scripts then forget
+        if (Stream.of(alias, cluster.path("ClusterName").asText()).noneMatch(List.of(hint, hint + ":3306")::contains)) {
+            throw CliException.refused(
+                    hint + " is not the master of " + alias + "; " + OrchestratorReplacements.adviceFor("forget"));
+        }
+        write(api, "DELETE", ClusterCommand.path(alias), "");
         return ok("Cluster forgotten: " + hint, TextNode.valueOf(hint));
     }
 
@@ -169,11 +178,13 @@ record OrchestratorCommands(Main options) {
         return ok("Asynchronously yielded by hint " + hint, TextNode.valueOf(hint));
     }
 
-    /** The {@code /v1} path of the cluster that has this alias, name or master. */
+    /** The {@code /v1} path of the cluster that has this alias, name or server. */
     private static String clusterPath(ApiClient api, String hint) {
-        return ClusterCommand.path(api.get(API + "cluster-info/" + ApiClient.encoded(hint))
-                .path("ClusterAlias")
-                .asText());
+        return ClusterCommand.path(clusterInfo(api, hint).path("ClusterAlias").asText());
+    }
+
+    private static JsonNode clusterInfo(ApiClient api, String hint) {
+        return api.get(API + "cluster-info/" + ApiClient.encoded(hint));
     }
 
     /** Sends a write, and reports a missing quorum in orchestrator's words. */

@@ -1,4 +1,4 @@
-/** Text that is safe to print. */
+/** Text that both the nodes and the command line print. */
 @NullMarked
 package io.heliograph.daemon.text;
 

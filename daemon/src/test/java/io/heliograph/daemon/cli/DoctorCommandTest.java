@@ -2,6 +2,7 @@ package io.heliograph.daemon.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -334,6 +335,10 @@ class DoctorCommandTest {
 
         three.writePrivileged();
         assertThat(run("doctor orders").out()).contains("has errant transactions: 0-3:");
+        String instance = "/api/instance/" + three.address().toString().replace(':', '/');
+        await().untilAsserted(() -> assertThat(
+                        node.client.get(instance).json().path("GtidErrant").asText())
+                .startsWith("0-3:"));
     }
 
     @Test

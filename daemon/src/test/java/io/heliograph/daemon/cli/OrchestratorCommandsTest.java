@@ -188,4 +188,13 @@ class OrchestratorCommandsTest {
         Run.of("-c", "api").expectFailure(2, "needs --path");
         Run.of("-c", "api", "--path", "a b", "-e", server.url()).expectFailure(2, "'/api/a b' is not a valid URL path");
     }
+
+    @Test
+    void when_a_cluster_is_forgotten_by_one_of_its_replicas_then_it_stays() {
+        server.respond(200, CLUSTER);
+
+        Run.at(server, "-c", "forget-cluster", "-i", "db2:3306").expectFailure(1, "--remove-server");
+
+        assertThat(server.requests).allMatch(request -> request.startsWith("GET "));
+    }
 }

@@ -22,6 +22,7 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.daemon.text.OrchestratorReplacements;
 import io.heliograph.fsm.AmbiguousAddressException;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.MasterChange;
@@ -106,11 +107,16 @@ public record OrchestratorClustersApi(
     }
 
     private Router.Handler one(Function<RegisteredCluster, JsonNode> format) {
-        return request -> node.state()
-                .clusters()
-                .find(request.path("hint"))
+        return request -> clusterOf(request.path("hint"))
                 .map(cluster -> ApiResponse.ok(format.apply(cluster)))
                 .orElseGet(() -> OrchestratorResponses.unknownCluster(request.path("hint")));
+    }
+
+    /** A server can be the master of one cluster, and a replica in another. The hint then means the first. */
+    private Optional<RegisteredCluster> clusterOf(String hint) {
+        return node.state().clusters().find(hint).or(() -> node.state()
+                .clusters()
+                .findByServer(hint));
     }
 
     /** As in orchestrator, the name of a cluster follows its master: scripts take it for the master's address. */
@@ -255,7 +261,7 @@ public record OrchestratorClustersApi(
         String hint = request.path("hint").isEmpty()
                 ? request.path("host") + ":" + request.path("port")
                 : request.path("hint");
-        Optional<RegisteredCluster> found = node.state().clusters().find(hint);
+        Optional<RegisteredCluster> found = clusterOf(hint);
         if (found.isEmpty()) {
             return OrchestratorResponses.unknownCluster(hint);
         }
@@ -274,7 +280,7 @@ public record OrchestratorClustersApi(
         WriteOutcome begun = handler.commit(
                 request, () -> plan.begin(writes, alias, request.caller().nameInHistory()));
         if (!(begun instanceof WriteOutcome.Committed committed)) {
-            return OrchestratorResponses.notWritten(begun);
+            return written(begun, hint, "");
         }
         Reparent reparent = ReparentApi.awaitPromotion(
                         node, alias, committed.revision().index())
@@ -303,7 +309,7 @@ public record OrchestratorClustersApi(
         String text = request.path("duration").isEmpty() ? "1h" : request.path("duration");
         Duration time;
         try {
-            time = isEnd ? Duration.ZERO : PausesApi.parseDuration(text);
+            time = isEnd ? Duration.ZERO : PausesApi.parseDuration(weeksAsDays(text));
         } catch (IllegalArgumentException e) {
             return OrchestratorResponses.error("the duration " + e.getMessage());
         }
@@ -325,6 +331,10 @@ public record OrchestratorClustersApi(
                 name + (isEnd ? " is not in downtime any more" : " is in downtime for " + text));
     }
 
+    private static String weeksAsDays(String duration) {
+        return duration.matches("[1-4]w") ? 7 * Integer.parseInt(duration.substring(0, 1)) + "d" : duration;
+    }
+
     /** Always an error: hooks forget the dead master after a failover, possibly before the new one is published. */
     private ApiResponse forgetServer(ApiRequest request) {
         String server = request.path("host") + ":" + request.path("port");
@@ -333,7 +343,8 @@ public record OrchestratorClustersApi(
                 .find(server)
                 .map(cluster -> server + " is the master of " + cluster.alias()
                         + "; if the cluster does not exist any more, call forget-cluster/" + cluster.alias())
-                .orElse("no cluster has the master " + server));
+                .orElse("no cluster has the master " + server + "; for a replica, "
+                        + OrchestratorReplacements.adviceFor("forget")));
     }
 
     private static ApiResponse written(WriteOutcome outcome, String hint, String message) {

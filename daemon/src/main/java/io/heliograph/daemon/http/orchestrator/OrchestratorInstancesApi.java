@@ -11,6 +11,7 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.Candidates.Candidate;
 import io.heliograph.daemon.ha.runtime.LiveController;
+import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
@@ -65,11 +66,14 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
                                 request,
                                 cluster ->
                                         ApiResponse.ok(instances(cluster, (server, instance) -> hasProblem(instance)))))
+                .add("GET", "/api/downtimed", request -> list((server, instance) -> isDowntimed(instance)))
                 .add(
                         "GET",
-                        "/api/downtimed",
-                        request -> list((server, instance) ->
-                                instance.path("IsDowntimed").asBoolean()))
+                        "/api/downtimed/{hint}",
+                        request -> one(
+                                request,
+                                cluster -> ApiResponse.ok(
+                                        instances(cluster, (server, instance) -> isDowntimed(instance)))))
                 .add("GET", "/api/instance/{host}/{port}", this::instance)
                 .add("GET", "/api/instance-replicas/{host}/{port}", this::replicas)
                 .add("GET", "/api/replication-analysis", request -> analysis(""))
@@ -97,6 +101,10 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
                         + instance.path("SuggestedClusterAlias").asText())
                 .toLowerCase(Locale.ROOT)
                 .contains(wanted));
+    }
+
+    private static boolean isDowntimed(ObjectNode instance) {
+        return instance.path("IsDowntimed").asBoolean();
     }
 
     private static boolean hasProblem(ObjectNode instance) {
@@ -143,6 +151,8 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
                 cluster.monitoring().isEmpty() ? Map.of() : controller.report(cluster.alias());
         Optional<Candidates> candidates =
                 cluster.monitoring().map(monitored -> LiveController.candidates(cluster, List.of(probes)));
+        Optional<Divergence> divergence = cluster.monitoring()
+                .map(monitored -> Divergence.of(cluster, LiveController.merge(cluster, List.of(probes))));
         Map<HostPort, ObjectNode> servers = new LinkedHashMap<>();
         List<HostPort> names = new ArrayList<>(probes.keySet());
         names.remove(master);
@@ -152,7 +162,10 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
                     .flatMap(all -> all.get(server))
                     .map(Candidate::condition)
                     .orElse(Condition.NONE);
-            servers.put(server, instance(cluster, server, probes.get(server), condition));
+            ObjectNode instance = instance(cluster, server, probes.get(server), condition);
+            divergence.ifPresent(
+                    all -> instance.put("GtidErrant", all.extraOn(server).toString()));
+            servers.put(server, instance);
         }
         return servers;
     }

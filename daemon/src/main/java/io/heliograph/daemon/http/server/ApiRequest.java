@@ -51,7 +51,8 @@ public final class ApiRequest {
 
     /** The decoded value of a query parameter; empty if it is absent. */
     public Optional<String> query(String name) {
-        return Optional.ofNullable(query.getValue(name));
+        return Optional.ofNullable(query.getValue(name))
+                .map(value -> OrchestratorRequests.withoutLineFeed(request, value));
     }
 
     /**

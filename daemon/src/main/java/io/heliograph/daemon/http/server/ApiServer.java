@@ -99,6 +99,7 @@ public final class ApiServer implements AutoCloseable {
     private static ServerConnector connector(Server server, Configuration.Http settings) throws IOException {
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);
+        http.setUriCompliance(OrchestratorRequests.COMPLIANCE);
         http.setRequestHeaderSize(MAX_HEADER_BYTES);
         Configuration.HttpTls tls = settings.tls();
         ServerConnector connector = tls == null

@@ -3,6 +3,7 @@ package io.heliograph.daemon.http.server;
 import io.heliograph.daemon.auth.AddressLimiter;
 import io.heliograph.daemon.auth.AuthenticatedCaller;
 import io.heliograph.daemon.auth.Caller;
+import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.fsm.AmbiguousAddressException;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.URLDecoder;
@@ -190,6 +191,7 @@ public final class RequestDispatcher extends Handler.Abstract {
     }
 
     private Router.Match findRoute(Request request) {
+        OrchestratorRequests.checkOtherPath(request);
         if (stopping) {
             throw new HttpProblem(ProblemKind.STOPPING, "this node is stopping");
         }
@@ -206,7 +208,8 @@ public final class RequestDispatcher extends Handler.Abstract {
         List<String> segments = new ArrayList<>();
         try {
             for (String segment : path.substring(1).split("/", -1)) {
-                segments.add(URLDecoder.decode(segment.replace("+", "%2B"), StandardCharsets.UTF_8));
+                String decoded = URLDecoder.decode(segment.replace("+", "%2B"), StandardCharsets.UTF_8);
+                segments.add(OrchestratorRequests.segment(request, decoded));
             }
         } catch (RuntimeException e) {
             throw HttpProblem.badRequest("cannot decode the path");
@@ -367,8 +370,8 @@ public final class RequestDispatcher extends Handler.Abstract {
         if (draining || !request.consumeAvailable()) {
             response.getHeaders().put(HttpHeader.CONNECTION, "close");
         }
-        boolean isOrchestratorApi = request.getHttpURI().getPath().startsWith("/api/");
-        ApiResponse sent = isOrchestratorApi ? OrchestratorResponses.withCode(result) : result;
+        ApiResponse sent =
+                OrchestratorRequests.isCompatiblePath(request) ? OrchestratorResponses.withCode(result) : result;
         Iterator<byte[]> parts;
         byte[] first;
         try {

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.http.server;
 
+import io.heliograph.daemon.text.OrchestratorReplacements;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -165,7 +166,10 @@ public final class Router {
         }
         String path = "/" + String.join("/", segments);
         if (allowed.isEmpty()) {
-            throw new HttpProblem(ProblemKind.NOT_FOUND, "unknown path " + path);
+            String advice = segments.size() > 1 && segments.get(0).equals("api")
+                    ? "; " + OrchestratorReplacements.adviceFor(segments.get(1))
+                    : "";
+            throw new HttpProblem(ProblemKind.NOT_FOUND, "unknown path " + path + advice);
         }
         return otherMethod(method, path, allowed);
     }

@@ -138,7 +138,10 @@ class ExitCodesTest {
     void when_an_argument_is_missing_then_the_error_names_it_and_the_help() {
         Run.of("cluster", "add", "a").expectFailure(2, "MASTER", "see heliograph cluster add --help");
         Run.of("-c", "discover")
-                .expectFailure(2, "-c supports submit-masters-to-kv-stores, raft-leader, ", ", not 'discover'");
+                .expectFailure(
+                        2,
+                        "-c supports submit-masters-to-kv-stores, raft-leader, ",
+                        ", not 'discover'; use heliograph cluster add");
         Run.of().expectFailure(2, "missing command; see heliograph --help");
     }
 

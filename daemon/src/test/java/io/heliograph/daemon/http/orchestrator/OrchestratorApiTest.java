@@ -87,9 +87,7 @@ class OrchestratorApiTest {
 
     @Test
     void when_a_script_begins_a_downtime_then_the_server_is_in_maintenance_until_the_end() {
-        node.state.setMaster("lab1", "db1:3311");
-        HostPort replica = HostPort.parse("db2:3311");
-        node.monitor("lab1", Monitoring.Kind.MYSQL, List.of(HostPort.parse("db1:3311"), replica));
+        HostPort replica = monitorLab();
         assertThat(node.client.get("/api/begin-downtime/db2/3311/me/reboot/30m").status())
                 .isEqualTo(200);
         assertThat(pausedUntil(replica)).isPositive();
@@ -164,6 +162,90 @@ class OrchestratorApiTest {
         node.log.loseLeader();
         assertThat(paths).allMatch(path -> node.client.get("/api/" + path).status() == 500);
         assertThat(node.client.get("/api/master/lab1").status()).isEqualTo(200);
+    }
+
+    /** orchestrator-client encodes the output of {@code echo}, so each free text ends with a line feed. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"reboot", "disk%20100%25%20full", "https%3A%2F%2Ftickets%2F7", "a%5Cb%09c%0D%0Ad", "..", "a%3Bb"
+            })
+    void when_orchestrator_client_begins_a_downtime_then_any_reason_is_accepted(String reason) {
+        HostPort replica = monitorLab();
+
+        Reply reply = node.client.get("/api/begin-downtime/db2/3311/me%0A/" + reason + "%0A/1w");
+
+        assertThat(reply.status()).as(reply.body()).isEqualTo(200);
+        assertThat(pausedUntil(replica)).isPositive();
+    }
+
+    @Test
+    void when_orchestrator_client_searches_then_its_line_feed_is_ignored() {
+        monitorLab();
+
+        assertThat(node.client.get("/api/search?s=db1%0A").json()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "/v1/clusters/lab1%0A",
+                "/v1/kv/a%2Fb",
+                "/v1/kv/a%25b",
+                "/health/live%0A",
+                "/%61pi/master/lab1%0A"
+            })
+    void when_another_path_has_such_characters_then_it_is_rejected(String path) {
+        monitorLab();
+
+        assertThat(node.client.get(path).status()).isEqualTo(400);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"%0A", "%0D", "%1B", "%C2%85", "%E2%80%A8"})
+    void when_a_value_has_a_line_break_inside_then_the_handler_does_not_get_it(String encoded) {
+        Reply reply = node.client.get("/api/forget-cluster/a" + encoded + "b%0A");
+
+        assertThat(reply.json().path("Message").asText()).endsWith("clusterHint=a?b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"master", "cluster", "cluster-info", "downtimed"})
+    void when_the_hint_is_a_replica_then_its_cluster_is_found(String path) {
+        monitorLab();
+
+        expect(
+                path + "/db2:3311",
+                200,
+                node.client.get("/api/" + path + "/lab1").body());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ack-recovery/cluster/lab1?comment=done%0A, heliograph acknowledge",
+        "register-candidate/db2/3311/prefer, --prefer",
+        "discover/db2/3311, heliograph cluster add",
+        "force-master-failover/lab1, heliograph failover",
+        "topology-tabulated/lab1, heliograph cluster show",
+        "begin-maintenance/db2/3311/me%0A/why%0A, heliograph maintenance",
+        "start-slave/db2/3311, heliograph rejoin",
+        "forget/db2/3311, --remove-server",
+        "tags/db2/3311, no replacement"
+    })
+    void when_a_command_is_not_supported_then_the_error_names_its_replacement(String path, String replacement) {
+        monitorLab();
+
+        Reply reply = node.client.get("/api/" + path);
+
+        assertThat(reply.json().path("Code").asText()).isEqualTo("ERROR");
+        assertThat(reply.json().path("Message").asText()).contains(replacement);
+    }
+
+    /** Returns the replica. */
+    private HostPort monitorLab() {
+        node.state.setMaster("lab1", "db1:3311");
+        HostPort replica = HostPort.parse("db2:3311");
+        node.monitor("lab1", Monitoring.Kind.MYSQL, List.of(HostPort.parse("db1:3311"), replica));
+        return replica;
     }
 
     private long pausedUntil(HostPort server) {

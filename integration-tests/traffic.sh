@@ -42,7 +42,7 @@
 # --endurance N kills, freezes or cuts off the master of a semi-sync cluster N times, with automatic failover and rebuild, and no operator.
 # Each fault ends after the failover, and each round when all servers are healthy and the cluster is protected. The last line reads
 # "rounds=… acknowledged=… lost=0 split-brain=0 checksums=equal rebuilds=… saved-files=…". The exit code is 0 if it has these three
-# values, and every round healed. The hooks need mariadb-backup or mysqlbinlog, which install-servers.sh installs.
+# values, and every round healed. MariaDB needs mariadb-backup, which install-servers.sh installs.
 #
 # --pools runs HikariCP with Connector/J through HAProxy, a DNS name and a Kubernetes Service, during a switchover, a crash and a hang. It
 # prints the outage of each pool. The exit code is 0 if every writer followed the master, the reader returned to a replica, and no

@@ -42,19 +42,17 @@ RUN
   ! can_rebuild || install_hooks
 }
 
-# Links to the shipped hooks, each with its settings beside it. A local shell takes the place of ssh, and demo that of systemctl.
+# Links to the shipped hooks, and the settings of the backup hook. A local shell takes the place of ssh, and demo that of systemctl.
 install_hooks() {
-  local hook directory="$work/hooks"
+  local hook=heliograph-mariadb-backup directory="$work/hooks"
   mkdir "$directory"
   hook_password="$(new_password)"
   printf '[client]\nuser = rebuild\npassword = %s\n' "$hook_password" >"$directory/client.cnf"
-  for hook in heliograph-save-errant heliograph-mariadb-backup; do
-    ln -s "$(dirname "$(readlink -f "$program")")/$hook" "$directory"
-    {
-      printf 'PATH=%q site_work=%q site_demo=%q\n' "$PATH:${mariadb%/*}" "$work" "$here/demo/demo"
-      echo "site_names=([${address[1]#*:}]=db1 [${address[2]#*:}]=db2 [${address[3]#*:}]=db3)"
-      cat <<'SETTINGS'
-save_directory="$site_work/errant"
+  ln -s "$(dirname "$(readlink -f "$program")")"/{heliograph-save-errant,"$hook"} "$directory"
+  {
+    printf 'PATH=%q site_work=%q site_demo=%q\n' "$PATH:${mariadb%/*}" "$work" "$here/demo/demo"
+    echo "site_names=([${address[1]#*:}]=db1 [${address[2]#*:}]=db2 [${address[3]#*:}]=db3)"
+    cat <<'SETTINGS'
 site_demo() { DEMO_DIRECTORY="$site_work" bash "$site_demo" "$1" "${site_names[$2]}"; }
 client_options() { printf '%s\n' "--defaults-file=$site_work/hooks/client.cnf" "--host=$1" "--port=$2"; }
 remote() { sh -c "$3"; }
@@ -63,8 +61,7 @@ start_server() { site_demo start "$2"; }
 data_directory() { echo "$site_work/${site_names[$2]}/data"; }
 server_program() (cd "$site_work/${site_names[$2]}" && bash run --datadir="$PWD/data" "${@:3}")
 SETTINGS
-    } >"$directory/$hook.conf"
-  done
+  } >"$directory/$hook.conf"
   cat >"$work/hooks.yaml" <<YAML
 
 hooks:
@@ -89,7 +86,7 @@ create table shop.orders (id bigint primary key);
 grant select, insert on shop.* to application@'127.0.0.1' identified by '$(cat "$work/application/password")';
 SQL
   ! can_rebuild || demo sql db1 <<SQL
-grant reload, process, binlog monitor, replication slave on *.* to rebuild@'127.0.0.1' identified by '$hook_password';
+grant reload, process, binlog monitor on *.* to rebuild@'127.0.0.1' identified by '$hook_password';
 SQL
   for i in 2 3; do
     demo sql "db$i" <<SQL
@@ -185,7 +182,7 @@ check_rebuild() {
   step "A failure that needs a rebuild"
   run demo sql db2 -e 'delete from shop.orders'
   run heliograph rebuild orders "${address[2]}" --yes
-  grep -qr 'delete from shop.orders' "$work/errant" || fail "the errant transaction of db2 was not saved"
+  grep -qr 'delete from shop.orders' "$work"/dc?/data/errant || fail "the errant transaction of db2 was not saved"
   [ "$(demo sql db2 -Ne "select id from shop.orders where id = $first")" = "$first" ] || fail "db2 lacks a row after its rebuild"
   await "failover readiness after the rebuild of db2" is_ready
 }

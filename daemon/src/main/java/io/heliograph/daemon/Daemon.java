@@ -77,6 +77,7 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -201,6 +202,7 @@ public final class Daemon implements AutoCloseable {
                         databases.interval(),
                         databases.blankAfter(),
                         hookPrograms(configuration.hooks()),
+                        alias -> saveVariables(configuration, logins.get(), alias),
                         configuration.hooks().timeout(),
                         new FailoverLimit(
                                 databases.failoverLimit(),
@@ -265,6 +267,16 @@ public final class Daemon implements AutoCloseable {
         programs.compute(Hook.PRE_REBUILD, (hook, none) -> hooks.preRebuild());
         programs.compute(Hook.REBUILD, (hook, none) -> hooks.rebuild());
         return programs;
+    }
+
+    /** With these, the shipped {@code pre-rebuild} hook needs no settings of its own. */
+    private static Map<String, String> saveVariables(Configuration configuration, DatabaseLogins logins, String alias) {
+        Map<String, String> variables = new HashMap<>(logins.adminVariables(alias));
+        variables.put(
+                "HELIOGRAPH_SAVE_DIRECTORY",
+                configuration.node().dataDir().resolve("errant").toString());
+        variables.put("JAVA_HOME", System.getProperty("java.home"));
+        return variables;
     }
 
     /** Stores that do not have the newest keys of a cluster. */

@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.EnumMap;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -110,15 +109,10 @@ final class DatabaseLogins {
         return Objects.requireNonNull(passwords.get(login.passwordFile())).get();
     }
 
-    /** The first of these users that is configured for the cluster; null if none is. */
-    private @Nullable UserLogin user(String alias, List<Function<ClusterLogins, @Nullable UserLogin>> ofCluster) {
+    /** Null unless this user is configured for the cluster. */
+    private @Nullable UserLogin user(String alias, Function<ClusterLogins, @Nullable UserLogin> ofCluster) {
         ClusterLogins own = settings.clusters().get(alias);
-        return own == null
-                ? null
-                : ofCluster.stream()
-                        .flatMap(each -> Stream.ofNullable(each.apply(own)))
-                        .findFirst()
-                        .orElse(null);
+        return own == null ? null : ofCluster.apply(own);
     }
 
     /** The types of database that have a login. */
@@ -129,11 +123,7 @@ final class DatabaseLogins {
     /** The login for probes; null if there is none, or if no administrator has named the server. */
     @Nullable
     DatabaseLogin monitoring(Monitoring.Kind kind, HostPort server) {
-        return login(
-                kind,
-                server,
-                List.of(kind == Monitoring.Kind.MYSQL ? ClusterLogins::mysql : ClusterLogins::postgresql),
-                null);
+        return login(kind, server, alias -> monitoringUser(kind, alias));
     }
 
     /**
@@ -142,30 +132,55 @@ final class DatabaseLogins {
      */
     @Nullable
     DatabaseLogin admin(HostPort server) {
-        UserLogin admin = settings.admin();
-        return login(
-                Monitoring.Kind.MYSQL,
-                server,
-                admin == null ? List.of(ClusterLogins::admin, ClusterLogins::mysql) : List.of(ClusterLogins::admin),
-                admin);
+        return login(Monitoring.Kind.MYSQL, server, this::adminUser);
     }
 
     /**
-     * @param fallback for a cluster without its own user; null for the monitoring user
+     * A cluster's {@link #admin} login as variables of the {@code pre-rebuild} hook; empty if there is none. They name
+     * files, and contain no secret.
      */
+    Map<String, String> adminVariables(String alias) {
+        DatabaseLoginFiles files = settings.logins().get(Monitoring.Kind.MYSQL);
+        if (files == null) {
+            return Map.of();
+        }
+        UserLogin admin = adminUser(alias);
+        return Map.of(
+                "HELIOGRAPH_ADMIN_USER",
+                admin.user(),
+                "HELIOGRAPH_ADMIN_PASSWORD_FILE",
+                admin.passwordFile().toString(),
+                "HELIOGRAPH_ADMIN_CA",
+                Objects.toString(files.ca(), ""),
+                "HELIOGRAPH_ADMIN_CERTIFICATE",
+                Objects.toString(files.certificate(), ""),
+                "HELIOGRAPH_ADMIN_KEY",
+                Objects.toString(files.key(), ""),
+                "HELIOGRAPH_ADMIN_TRUST_SERVER_KEYS",
+                Boolean.toString(files.trustServerKeys()));
+    }
+
+    private UserLogin monitoringUser(Monitoring.Kind kind, String alias) {
+        DatabaseLoginFiles files = Objects.requireNonNull(settings.logins().get(kind));
+        return Objects.requireNonNullElse(
+                user(alias, kind == Monitoring.Kind.MYSQL ? ClusterLogins::mysql : ClusterLogins::postgresql),
+                new UserLogin(files.user(), files.passwordFile()));
+    }
+
+    private UserLogin adminUser(String alias) {
+        return Objects.requireNonNullElse(
+                user(alias, ClusterLogins::admin),
+                Objects.requireNonNullElse(settings.admin(), monitoringUser(Monitoring.Kind.MYSQL, alias)));
+    }
+
     private @Nullable DatabaseLogin login(
-            Monitoring.Kind kind,
-            HostPort server,
-            List<Function<ClusterLogins, @Nullable UserLogin>> ofCluster,
-            @Nullable UserLogin fallback) {
+            Monitoring.Kind kind, HostPort server, Function<String, UserLogin> userOfCluster) {
         DatabaseLoginFiles files = settings.logins().get(kind);
         String alias = named.clusterOf(kind, server).orElse(null);
         if (files == null || alias == null) {
             return null;
         }
-        UserLogin login = Objects.requireNonNullElse(
-                user(alias, ofCluster),
-                Objects.requireNonNullElse(fallback, new UserLogin(files.user(), files.passwordFile())));
+        UserLogin login = userOfCluster.apply(alias);
         return new DatabaseLogin(
                 login.user(),
                 password(login),
@@ -180,7 +195,7 @@ final class DatabaseLogins {
                 Doctor.User.ADMIN, ClusterLogins::admin,
                 Doctor.User.REPLICATION, ClusterLogins::replication);
         return all.entrySet().stream()
-                .filter(each -> user(alias, List.of(each.getValue())) != null)
+                .filter(each -> user(alias, each.getValue()) != null)
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
     }
@@ -194,7 +209,7 @@ final class DatabaseLogins {
     /** The credentials that a cluster's replicas use at a new master; null if none are configured. */
     @Nullable
     ReplicationLogin replication(String alias) {
-        UserLogin own = user(alias, List.of(ClusterLogins::replication));
+        UserLogin own = user(alias, ClusterLogins::replication);
         UserLogin login = own == null ? settings.replication() : own;
         return login == null ? null : new ReplicationLogin(login.user(), password(login));
     }

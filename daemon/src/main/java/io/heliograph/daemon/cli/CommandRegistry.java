@@ -22,6 +22,7 @@ final class CommandRegistry {
                             "abort",
                             "rejoin",
                             "rebuild",
+                            "save-errant",
                             "acknowledge",
                             "pause",
                             "maintenance",
@@ -67,6 +68,7 @@ final class CommandRegistry {
             case "abort" -> new AbortCommand();
             case "rejoin" -> new RejoinCommand();
             case "rebuild" -> new RebuildCommand();
+            case "save-errant" -> new SaveErrantCommand();
             case "acknowledge" -> new AcknowledgeCommand();
             case "history" -> new HistoryCommand();
             case "pause" -> new PauseCommand.Pause();

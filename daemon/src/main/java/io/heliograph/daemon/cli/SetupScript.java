@@ -58,7 +58,7 @@ final class SetupScript {
             "|",
             MONITOR_PRIVILEGES,
             "references|show databases|clone_admin|select on (performance_schema\\.\\*|mysql\\.(global_grants|role_edges|db|tables_priv))",
-            "reload|event|binlog monitor",
+            "reload|event|binlog monitor|replication slave",
             "(replication slave|replication master|read_only|connection|binlog) admin|set user",
             "(replication_slave|system_variables|connection)_admin|system_user|set_user_id|set_any_definer",
             "select on mysql\\.\\*",

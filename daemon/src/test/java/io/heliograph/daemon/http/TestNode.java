@@ -164,6 +164,7 @@ public final class TestNode implements AutoCloseable {
                         Duration.ofSeconds(1),
                         Duration.ZERO,
                         hooks,
+                        alias -> Map.of(),
                         Patience.seconds(10),
                         FailoverLimit.DEFAULT),
                 new NamedServers(state.machine()::state),

@@ -6,16 +6,13 @@ import io.heliograph.it.servers.ChildProcesses;
 import io.heliograph.it.servers.Commands;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
-import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.it.servers.RebuildHooks;
 import io.heliograph.it.servers.SshServer;
 import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -29,10 +26,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
-/** The shipped {@code pre-rebuild} and {@code rebuild} hooks on real servers, called as the leader calls them. */
+/** The shipped {@code rebuild} hook on real servers, called as the leader calls it. */
 @Tag("ha")
 @Tag("standalone")
 @SuppressWarnings("NullAway.Init")
@@ -53,139 +48,6 @@ class RebuildHooksIT {
         for (AutoCloseable resource : resources) {
             resource.close();
         }
-    }
-
-    @ParameterizedTest
-    @EnumSource(names = {"V8_0", "V8_4"})
-    void when_mysql_has_crashed_then_its_errant_transactions_are_saved_unless_purged(MySqlServer.Release release)
-            throws Exception {
-        hooks = closeLater(RebuildHooks.forMySql());
-        MySqlServer server = closeLater(MySqlServer.start(release));
-        String uuid = server.query("select @@server_uuid");
-        server.run(
-                release.resetBinaryLogs(),
-                TABLE,
-                insert("replicated"),
-                "flush binary logs",
-                insert("plain"),
-                insert("between"));
-        server.run(
-                "create table copied as select 'selected' as note",
-                "flush binary logs",
-                "create table defined (a int)");
-        server.run("set binlog_transaction_compression = on", insert("compressed".repeat(50)));
-        server.run("xa start 'x'", insert("prepared"), "xa end 'x'", "xa prepare 'x'", "xa commit 'x'");
-        server.run(
-                "set binlog_format = statement",
-                insert("\n# at 4\nSET @@SESSION.GTID_NEXT= '" + uuid + ":99'/*!*/;\nCOMMIT/*!*/;\n# at 9\n"));
-        server.restart();
-
-        Run saved = save("MySQL", server.address(), uuid + ":3-3:5-10").exits(0);
-        assertThat(saved.values("gtids")).containsExactly(uuid + ":3-3", uuid + ":5-10");
-        assertThat(Commands.text(saved.file()))
-                .contains("'plain'", "'selected'", "table defined", "'compressedc", "'prepared'", uuid + ":99")
-                .doesNotContain("replicated", "between");
-        assertThat(save("MySQL", server.address(), uuid + ":10-10:99-99")
-                        .exits(1)
-                        .values("gtids"))
-                .containsExactly(uuid + ":10-10");
-
-        if (release == MySqlServer.Release.V8_4) {
-            server.run("set gtid_next = 'AUTOMATIC:repair'", insert("tagged"), "flush binary logs");
-            assertThat(save("MySQL", server.address(), uuid + ":repair:1-1")
-                            .exits(0)
-                            .values("gtids"))
-                    .containsExactly(uuid + ":repair:1-1");
-        }
-
-        server.run("purge binary logs to 'binlog.000003'");
-        save("MySQL", server.address(), uuid + ":5-10").fails(1, "purged");
-        save("MySQL", server.address(), uuid + ":6-10").exits(0);
-    }
-
-    @Test
-    void when_the_masters_transactions_follow_errant_ones_then_only_those_are_saved_unless_purged() throws Exception {
-        start(2);
-        servers.run(2, "insert into t values (-1, 'first')", "flush binary logs");
-        servers.run(1, insert("replicated"), insert("replicated"));
-        catchUp(2, 1);
-        servers.run(2, "create table defined (a text) engine = MyISAM", "insert into defined values ('second')");
-        servers.run(
-                2,
-                "set insert_id = 100",
-                insert(
-                        "\n# at 4\n#260101 10:00:00 server id 2  end_log_pos 9 \tGTID 0-2-99 trans\nCOMMIT/*!*/;\n# at 9\n"));
-        servers.run(1, insert("replicated"));
-        catchUp(2, 1);
-
-        Run saved = save(2, "0-2:1-6").exits(0);
-        assertThat(saved.values("gtids")).containsExactly("0-2:1-6");
-        assertThat(Commands.text(saved.file()))
-                .contains("first", "table defined", "second", "GTID 0-2-99")
-                .doesNotContain("replicated");
-        assertThat(Files.getPosixFilePermissions(saved.file())).isEqualTo(PosixFilePermissions.fromString("rw-------"));
-        assertThat(save(2, "0-2:1-6").exits(0).file()).isNotEqualTo(saved.file());
-        assertThat(save(2, "0-2:1-99").exits(1).values("gtids")).containsExactly("0-2:1-6");
-
-        await(() -> {
-            servers.run(2, "purge binary logs to 'binlog.000002'"); // has no effect before the binlog checkpoint
-            return servers.query(2, "show binary logs").equals("binlog.000002");
-        });
-        save(2, "0-2:1-6").fails(1, "purged");
-        save(2, "0-2:3-6").exits(0);
-
-        hooks.configure(
-                hooks.saveErrant(),
-                "site_cut() { mariadb-binlog \"$@\" | sed '/Xid = /,$d'; }; mariadb_binlog=site_cut");
-        assertThat(save(2, "0-2:3-6").exits(1).values("gtids"))
-                .as("the file lacks the last commit")
-                .containsExactly("0-2:3-5");
-    }
-
-    @Test
-    void when_a_crash_has_torn_a_binary_log_then_the_complete_transactions_are_saved() throws Exception {
-        start(1);
-        Path log = data(1).resolve("binlog.000001");
-        servers.run(1, insert("complete"));
-        long end = Files.size(log);
-        servers.run(1, insert("torn"));
-        servers.server(1).stop();
-        try (RandomAccessFile file = new RandomAccessFile(log.toFile(), "rw")) {
-            file.setLength(file.length() - 5);
-            servers.server(1).startWithoutWaiting();
-            await(() -> servers.query(1, "select @@gtid_binlog_state").equals("0-1-2"));
-            assertThat(save(1, "0-1:2-3").exits(1).values("gtids")).containsExactly("0-1:2-2");
-
-            file.setLength(end + 25); // within the GTID event
-            assertThat(Commands.text(save(1, "0-1:2-2").exits(0).file())).contains("complete");
-        }
-    }
-
-    @Test
-    void when_the_name_of_a_binary_log_contains_a_client_command_then_it_is_refused() throws Exception {
-        start(1);
-        Path data = data(1);
-        servers.server(1).stop();
-        String name = "binlog.000001' limit 1;system touch executed;select '.000001";
-        Files.copy(data.resolve("binlog.000001"), data.resolve(name));
-        Files.writeString(data.resolve("binlog.index"), "./binlog.000001\n./" + name + "\n");
-        servers.server(1).startWithoutWaiting();
-        await(() -> servers.query(1, "select 1").equals("1"));
-
-        expectRefusal(save(1, "0-1:1-1"), 1, "not a plain file name");
-    }
-
-    /** A filter on the client's output stands for a server that lies. */
-    @Test
-    void when_a_server_forges_its_events_then_the_binlog_tool_gets_none_of_that_text() throws Exception {
-        start(1);
-        String forge = "site_forge() { mariadb \"$@\" | sed -E '/Gtid|Query/%s'; }; mariadb=site_forge";
-
-        hooks.configure(hooks.saveErrant(), forge.formatted("s/^binlog.000001/--result-file=executed/"));
-        assertThat(Commands.text(save(1, "0-1:1-1").exits(0).file())).contains(TABLE);
-
-        hooks.configure(hooks.saveErrant(), forge.formatted("s/\\t[0-9]+/&x/"));
-        expectRefusal(save(1, "0-1:1-1"), 1, "invalid position");
     }
 
     @Test
@@ -460,14 +322,6 @@ class RebuildHooksIT {
                 .until(condition);
     }
 
-    private Run save(int server, String errant) throws IOException {
-        return save("MariaDB", servers.server(server).address(), errant);
-    }
-
-    private Run save(String product, String address, String errant) throws IOException {
-        return run(hooks.saveErrant(), address, Map.of("PRODUCT", product, "ERRANT_GTIDS", errant));
-    }
-
     private Run rebuild(int server, int donor, String state, String gtids) throws IOException {
         String[] from = servers.server(donor).address().split(":");
         return run(
@@ -527,10 +381,6 @@ class RebuildHooksIT {
                     .filter(line -> line.startsWith(name + ": "))
                     .map(line -> line.substring(name.length() + 2))
                     .toList();
-        }
-
-        Path file() {
-            return Path.of(values("file").get(0));
         }
 
         void kill() {

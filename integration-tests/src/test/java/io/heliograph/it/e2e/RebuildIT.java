@@ -10,6 +10,7 @@ import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.e2e.RelayedServers.Product;
+import io.heliograph.it.servers.Commands;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.ProcessHost;
@@ -283,7 +284,7 @@ class RebuildIT {
     }
 
     private void prepare(int server) throws SQLException {
-        runUnlogged(server, "grant show databases on *.* to " + ADMIN);
+        runUnlogged(server, "grant show databases, replication slave on *.* to " + ADMIN);
         if (isMySql) {
             runUnlogged(
                     server,
@@ -407,7 +408,7 @@ class RebuildIT {
         ProcessHost command = beginRebuild(1);
         awaitProgress(command);
         String file = command.output().replaceFirst("(?s).* saved [^\n]*? in [^/]*(/\\S+): .*", "$1");
-        assertThat(Path.of(file)).content().contains("never acknowledged");
+        assertThat(Commands.text(Path.of(file))).contains("never acknowledged");
         assertThat(heliograph(0, "cluster show orders")).contains("rebuild-running", "progress: ", file);
         assertThat(heliograph(1, "rebuild orders " + address(donor) + " --yes")).contains("server-in-use");
 

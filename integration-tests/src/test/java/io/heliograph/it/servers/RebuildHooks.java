@@ -1,5 +1,6 @@
 package io.heliograph.it.servers;
 
+import io.heliograph.it.daemon.Distribution;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,21 +25,10 @@ public final class RebuildHooks implements AutoCloseable {
     private final ScheduledExecutorService supervisor = Executors.newSingleThreadScheduledExecutor();
 
     private RebuildHooks() throws IOException {
-        for (Path hook : List.of(saveErrant(), rebuild())) {
-            Files.createSymbolicLink(
-                    hook,
-                    Documentation.file("deploy/hooks/" + hook.getFileName()).toAbsolutePath());
-            configure(hook, "site_directory='" + directory.path() + "'");
-        }
-        Files.writeString(
-                directory.path().resolve("client.cnf"),
-                "[client]\nuser=" + Databases.USER + "\npassword=" + Databases.PASSWORD + "\n");
-        configure(
-                saveErrant(),
-                """
-                save_directory="$site_directory/errant"
-                client_options() { echo "--defaults-file=$site_directory/client.cnf"; }
-                """);
+        Files.createSymbolicLink(saveErrant(), Distribution.home().resolve("bin/heliograph-save-errant"));
+        Files.createSymbolicLink(
+                rebuild(), Documentation.file("deploy/hooks/" + rebuild().getFileName()));
+        configure(rebuild(), "site_directory='" + directory.path() + "'");
         configure(
                 rebuild(),
                 """
@@ -53,16 +43,9 @@ public final class RebuildHooks implements AutoCloseable {
                 """);
     }
 
-    /**
-     * Installs {@link #saveErrant} for any {@link MySqlServer}. Skips or fails the test if mysqlbinlog is not
-     * installed.
-     */
+    /** Installs {@link #saveErrant}, which is all that MySQL needs. */
     public static RebuildHooks forMySql() throws IOException {
-        Path binlog = ServerBinaries.mysqlbinlog();
-        RebuildHooks hooks = new RebuildHooks();
-        hooks.configure(
-                hooks.saveErrant(), "mysqlbinlog='%s' mysql='%s'".formatted(binlog, binlog.resolveSibling("mysql")));
-        return hooks;
+        return new RebuildHooks();
     }
 
     /**
@@ -113,13 +96,12 @@ public final class RebuildHooks implements AutoCloseable {
         return directory.path().resolve("heliograph-mariadb-backup");
     }
 
-    /** Appends shell code to the settings of one of the two programs, where it overrides earlier definitions. */
+    /** Appends shell code to the settings of a program, where it overrides earlier definitions. */
     public void configure(Path hook, String settings) throws IOException {
         Files.writeString(
                 Path.of(hook + ".conf"), settings + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     }
 
-    /** Also deletes the saved transactions. */
     @Override
     public void close() {
         supervisor.shutdownNow();

@@ -60,7 +60,7 @@ public final class ServerBinaries {
     }
 
     /** MySQL's own program, with {@code mysql} beside it. On the PATH, these can be names of MariaDB's. */
-    static Path mysqlbinlog() {
+    public static Path mysqlbinlog() {
         requireListed("mysqlbinlog");
         return installed()
                 .map(bin -> bin.resolve("mysqlbinlog"))

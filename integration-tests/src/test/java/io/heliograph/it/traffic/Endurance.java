@@ -6,8 +6,6 @@ import io.heliograph.it.traffic.Application.Acknowledged;
 import io.heliograph.it.traffic.DataCentre.Row;
 import io.heliograph.it.traffic.Links.Part;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,7 +66,6 @@ final class Endurance {
     private final Links links;
     private final HeliographPractice heliograph;
     private final Supervisor supervisor;
-    private final RebuildHooks hooks;
     private final List<Application> proxied;
     private final Application direct;
     private final List<Round> rounds = new ArrayList<>();
@@ -87,7 +84,7 @@ final class Endurance {
         this.links = links;
         this.heliograph = heliograph;
         this.supervisor = supervisor;
-        this.hooks = hooks;
+
         hooks.configure(hooks.rebuild(), supervisor.hookSettings());
         master = Operator.startReplication(centres);
         heliograph.startWithAutoRebuild(master);
@@ -242,7 +239,7 @@ final class Endurance {
                 rows,
                 areEqual ? "equal" : "different",
                 rounds.stream().filter(Round::isRebuilt).count(),
-                countSavedFiles());
+                heliograph.countSavedFiles());
         return areEqual && problems.isEmpty();
     }
 
@@ -288,13 +285,6 @@ final class Endurance {
                 Safety.judge(rounds.stream().map(Round::episode).toList(), writes, Duration.ZERO);
         problems.addAll(verdict.problems());
         return "acknowledged=%d lost=%d split-brain=%d".formatted(writes.size() + lost, lost, verdict.splitBrainRows());
-    }
-
-    private long countSavedFiles() throws IOException {
-        Path directory = Files.createDirectories(hooks.saveErrant().resolveSibling("errant"));
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.count();
-        }
     }
 
     private void printDistribution(String title, ToLongFunction<Round> micros) {

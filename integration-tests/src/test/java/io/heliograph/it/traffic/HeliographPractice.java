@@ -510,4 +510,16 @@ final class HeliographPractice implements Practice {
         nodes.values().forEach(ProcessHost::close);
         directory.close();
     }
+
+    /** The files with errant transactions on all nodes. */
+    long countSavedFiles() throws IOException {
+        long count = 0;
+        for (DataCentre centre : centres) {
+            Path saved = directory.path().resolve("deployment/" + centre + "/data/errant");
+            try (Stream<Path> files = Files.list(Files.createDirectories(saved))) {
+                count += files.count();
+            }
+        }
+        return count;
+    }
 }

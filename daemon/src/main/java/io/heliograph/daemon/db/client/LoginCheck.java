@@ -50,7 +50,7 @@ public record LoginCheck(
 
         private List<String> privileges(Flavor flavor, boolean hasPlugin) {
             return union(
-                    this == NEVER ? List.of() : List.of(Privileges.SHOW_DATABASES),
+                    this == NEVER ? List.of() : List.of(Privileges.SHOW_DATABASES, Privileges.READ_BINARY_LOGS),
                     usesClone(flavor, hasPlugin)
                             ? union(
                                     union(Privileges.CLONE_RECIPIENT, Privileges.DONOR_CHECK),

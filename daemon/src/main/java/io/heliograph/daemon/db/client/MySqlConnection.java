@@ -7,6 +7,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.netty.util.NetUtil;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteOrder;
 import java.security.GeneralSecurityException;
@@ -17,15 +18,16 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.crypto.Cipher;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol of MySQL and MariaDB: login, and queries with text results (MySQL Internals, "Connection Phase" and
- * "Command Phase"). Never sends a file or an unencrypted password, whatever the server requests. No error message of
- * the server leaves this class ({@link ServerText}).
+ * The protocol of MySQL and MariaDB: login, queries with text results, and reading a binary log (MySQL Internals,
+ * "Connection Phase" and "Command Phase"). Never sends a file, and sends the password only to a server that
+ * {@link DatabaseLogin} trusts. No error message of the server leaves this class ({@link ServerText}).
  */
 final class MySqlConnection extends SqlConnection {
 
@@ -41,6 +43,16 @@ final class MySqlConnection extends SqlConnection {
     private static final int SCRAMBLE = 20;
     private static final int FIRST_SCRAMBLE = 8;
     private static final int COM_QUERY = 3;
+    private static final int COM_BINLOG_DUMP = 0x12;
+    /** The dump ends with the last log, instead of waiting for new events. */
+    private static final int DUMP_NON_BLOCK = 1;
+    /** MariaDB also sends the statement of each row event. MySQL takes the flag for a format of heartbeats. */
+    private static final int DUMP_ANNOTATE_ROWS = 2;
+    /** A packet with this many bytes continues in the next one. */
+    private static final int FULL_PACKET = 0xFFFFFF;
+    /** In bytes. Enough for a full packet, or for a list of about 100,000 binary logs. */
+    private static final int LARGE_RESPONSE = 1 << 25;
+
     /** Maximum length of an EOF packet; a longer packet that starts with 0xFE is a row. */
     private static final int MAX_EOF = 8;
 
@@ -81,7 +93,19 @@ final class MySqlConnection extends SqlConnection {
         IDLE,
         COLUMN_COUNT,
         COLUMNS,
-        ROWS
+        ROWS,
+        EVENT,
+        REST_OF_EVENT
+    }
+
+    /** Receives the events of a binary log on Netty's thread. While it blocks, nothing more is read. */
+    interface EventSink {
+        /**
+         * @param part an event, or up to 16 MiB of one; valid only during the call
+         * @param isFirst whether the event begins with this part
+         * @return false to end the dump
+         */
+        boolean accept(ByteBuf part, boolean isFirst) throws ServerError, IOException;
     }
 
     private Step step = Step.GREETING;
@@ -90,6 +114,7 @@ final class MySqlConnection extends SqlConnection {
 
     private long missingColumns;
     private boolean isKeyRequested;
+    private EventSink events = (part, isFirst) -> false;
 
     MySqlConnection(HostPort server, DatabaseLogin login) {
         super(server, login);
@@ -97,8 +122,11 @@ final class MySqlConnection extends SqlConnection {
 
     @Override
     public void handlerAdded(ChannelHandlerContext added) {
-        added.pipeline()
-                .addFirst(new LengthFieldBasedFrameDecoder(ByteOrder.LITTLE_ENDIAN, MAX_MESSAGE, 0, 3, 1, 0, true));
+        added.pipeline().addFirst(packets(MAX_MESSAGE));
+    }
+
+    private static LengthFieldBasedFrameDecoder packets(int maxBytes) {
+        return new LengthFieldBasedFrameDecoder(ByteOrder.LITTLE_ENDIAN, maxBytes, 0, 3, 1, 0, true);
     }
 
     private static void send(ChannelHandlerContext connected, int sequence, ByteBuf payload) {
@@ -109,8 +137,13 @@ final class MySqlConnection extends SqlConnection {
     }
 
     @Override
-    void received(ChannelHandlerContext connected, ByteBuf message) throws ServerError {
-        int sequence = message.skipBytes(3).readUnsignedByte();
+    void received(ChannelHandlerContext connected, ByteBuf message) throws ServerError, IOException {
+        boolean isFull = message.readUnsignedMediumLE() == FULL_PACKET;
+        int sequence = message.readUnsignedByte();
+        if (step == Step.REST_OF_EVENT) { // any first byte is data
+            passEvent(message, false, isFull);
+            return;
+        }
         int first = message.getUnsignedByte(message.readerIndex());
         if (first == ERROR) {
             ServerError error =
@@ -163,7 +196,16 @@ final class MySqlConnection extends SqlConnection {
                         prefix + "Error", (column, text) -> describe(row.getOrDefault(prefix + "Errno", ""), text)));
                 addRow(row);
             }
-            case IDLE -> throw new ServerError("an unexpected packet");
+            case EVENT -> {
+                if (first == OK) {
+                    passEvent(message.skipBytes(1), true, isFull);
+                } else if (first == EOF) {
+                    endQuery(null);
+                } else {
+                    throw new ServerError("an unexpected packet");
+                }
+            }
+            case IDLE, REST_OF_EVENT -> throw new ServerError("an unexpected packet");
         }
     }
 
@@ -339,5 +381,45 @@ final class MySqlConnection extends SqlConnection {
                 .writeByte(0)
                 .writeByte(COM_QUERY)
                 .writeBytes(text));
+    }
+
+    // ---- binary logs. These methods take far more memory than a probe, so a node's own process must not call them.
+
+    /** Runs {@code SHOW BINARY LOGS}; otherwise as {@link #query}. */
+    CompletableFuture<List<Map<String, String>>> listBinaryLogs() {
+        return request(connected -> {
+            allow(LARGE_RESPONSE);
+            sendQuery(connected, "show binary logs");
+        });
+    }
+
+    /**
+     * Reads the events of a binary log, and of the following ones (MySQL Internals, "COM_BINLOG_DUMP"). No query may be
+     * running, and none can follow.
+     *
+     * @return completes after the last event that the server has or the sink wants; fails like {@link #query}, or with
+     *     the sink's exception
+     */
+    CompletableFuture<?> dump(String log, EventSink sink) {
+        return request(connected -> {
+            connected.pipeline().replace(LengthFieldBasedFrameDecoder.class, "full packets", packets(LARGE_RESPONSE));
+            allow(LARGE_RESPONSE);
+            events = sink;
+            step = Step.EVENT;
+            ByteBuf command = connected.alloc().buffer().writeByte(COM_BINLOG_DUMP);
+            command.writeIntLE(BinlogEvent.FIRST_POSITION).writeShortLE(DUMP_NON_BLOCK | DUMP_ANNOTATE_ROWS);
+            command.writeIntLE(0); // any other server_id would disconnect the replica that has it
+            send(connected, 0, command.writeBytes(utf8(log)));
+        });
+    }
+
+    private void passEvent(ByteBuf part, boolean isFirst, boolean continues) throws ServerError, IOException {
+        allow(LARGE_RESPONSE);
+        step = Step.IDLE; // if the sink throws, it does not get the packets that are already buffered
+        if (events.accept(part, isFirst)) {
+            step = continues ? Step.REST_OF_EVENT : Step.EVENT;
+        } else {
+            endQuery(null);
+        }
     }
 }

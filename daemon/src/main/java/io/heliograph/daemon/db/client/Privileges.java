@@ -29,6 +29,9 @@ final class Privileges {
     /** Lets the admin user see which schemas a rebuild would erase. */
     static final String SHOW_DATABASES = "SHOW DATABASES";
 
+    /** Lets the admin user read binary logs, to save errant transactions. */
+    static final String READ_BINARY_LOGS = "REPLICATION SLAVE";
+
     /**
      * Lets the admin user follow a clone. A grant on the two tables that it reads is accepted, but not proposed: that
      * statement stops the applier of a replica without the plugin.

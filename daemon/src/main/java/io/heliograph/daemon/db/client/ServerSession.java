@@ -90,6 +90,11 @@ final class ServerSession implements AutoCloseable {
         }
     }
 
+    /** For requests that are not plain queries. */
+    MySqlConnection protocol() {
+        return (MySqlConnection) connection;
+    }
+
     boolean isOpen() {
         return !connection.lost.isDone() && connection.isOpen();
     }

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
@@ -75,6 +76,7 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     final List<String> columns = new ArrayList<>();
     private final List<Map<String, String>> rows = new ArrayList<>();
     private int received;
+    private int maxResponse = MAX_RESPONSE;
 
     private boolean isFlushDue;
 
@@ -90,6 +92,11 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
      *     an {@link IOException} after which the connection is closed
      */
     CompletableFuture<List<Map<String, String>>> query(String sql) {
+        return request(connected -> sendQuery(connected, sql));
+    }
+
+    /** As {@link #query}, for any command. {@code send} runs on Netty's thread, and need not flush. */
+    CompletableFuture<List<Map<String, String>>> request(Consumer<ChannelHandlerContext> send) {
         CompletableFuture<List<Map<String, String>>> future = new CompletableFuture<>();
         ChannelHandlerContext connected = context;
         if (connected == null) {
@@ -101,7 +108,7 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
                 return;
             }
             results.add(future);
-            sendQuery(connected, sql);
+            send.accept(connected);
             if (!isFlushDue) {
                 // queries that are sent together share one system call
                 isFlushDue = true;
@@ -117,7 +124,7 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /** Need not flush. */
     abstract void sendQuery(ChannelHandlerContext connected, String sql);
 
-    abstract void received(ChannelHandlerContext connected, ByteBuf message) throws ServerError;
+    abstract void received(ChannelHandlerContext connected, ByteBuf message) throws ServerError, IOException;
 
     boolean isOpen() {
         ChannelHandlerContext connected = context;
@@ -141,9 +148,15 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
     private void count(int bytes) throws ServerError {
         received += bytes;
-        if (received > MAX_RESPONSE) {
+        if (received > maxResponse) {
             throw new ServerError("the response is too large");
         }
+    }
+
+    /** Replaces the limit for one response, and forgets what has been received. Only for Netty's thread. */
+    void allow(int bytes) {
+        maxResponse = bytes;
+        received = 0;
     }
 
     boolean awaitsResponse() {

@@ -63,6 +63,8 @@ public final class LiveController implements AutoCloseable {
      * @param replicaInterval between two probes of a replica
      * @param blankAfter the keys of a dead master are blanked after this time; zero for never
      * @param hooks the programs that are configured
+     * @param saveVariables for a cluster's alias, the variables that the {@code pre-rebuild} hook gets from the
+     *     configuration
      */
     public record Settings(
             String dataCentre,
@@ -74,6 +76,7 @@ public final class LiveController implements AutoCloseable {
             Duration replicaInterval,
             Duration blankAfter,
             Map<Hook, Path> hooks,
+            Function<String, Map<String, String>> saveVariables,
             Duration hookTimeout,
             FailoverLimit failoverLimit) {}
 

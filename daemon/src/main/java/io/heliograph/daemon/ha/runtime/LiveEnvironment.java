@@ -98,7 +98,7 @@ final class LiveEnvironment implements AutoCloseable {
         this.undelivered = undelivered;
         this.admins = new AdminConnections(settings.probes().get(Monitoring.Kind.MYSQL), settings.replication());
         this.hooks = new HookProcesses(settings.hooks(), settings.hookTimeout());
-        this.rebuilds = new LiveRebuilds(admins, settings.hooks(), this::mayErase);
+        this.rebuilds = new LiveRebuilds(admins, settings.hooks(), settings.saveVariables(), this::mayErase);
         Controller controller = new Controller(
                 state,
                 new Controller.Settings(

@@ -29,6 +29,7 @@ final class LiveRebuilds implements AutoCloseable {
 
     private final AdminConnections admins;
     private final RebuildHooks hooks;
+    private final Function<String, Map<String, String>> saveVariables;
     private final Function<RebuildJob, CompletableFuture<Boolean>> mayErase;
     private final ExecutorService threads = Executors.newCachedThreadPool(new DefaultThreadFactory("rebuild", true));
 
@@ -39,8 +40,10 @@ final class LiveRebuilds implements AutoCloseable {
     LiveRebuilds(
             AdminConnections admins,
             Map<Hook, Path> programs,
+            Function<String, Map<String, String>> saveVariables,
             Function<RebuildJob, CompletableFuture<Boolean>> mayErase) {
         this.admins = admins;
+        this.saveVariables = saveVariables;
         this.hooks = new RebuildHooks(programs, LiveRebuilds::hostName);
         this.mayErase = mayErase;
     }
@@ -56,7 +59,8 @@ final class LiveRebuilds implements AutoCloseable {
 
     /** Carries out {@code Call.SaveErrant}. */
     CompletableFuture<SaveResult> save(RebuildJob job) {
-        return cancellable(job, cancelled -> killedOn(cancelled, job, hooks.save(job)));
+        return cancellable(
+                job, cancelled -> killedOn(cancelled, job, hooks.save(job, saveVariables.apply(job.alias()))));
     }
 
     /** Carries out {@code Call.Copy}. */

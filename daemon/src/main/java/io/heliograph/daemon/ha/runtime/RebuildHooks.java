@@ -56,11 +56,10 @@ final class RebuildHooks implements AutoCloseable {
         this.hostName = hostName;
     }
 
-    CompletableFuture<SaveResult> save(RebuildJob job) {
-        return run(
-                        Hook.PRE_REBUILD,
-                        job,
-                        Map.of("HELIOGRAPH_ERRANT_GTIDS", job.errant().toString()))
+    CompletableFuture<SaveResult> save(RebuildJob job, Map<String, String> configured) {
+        Map<String, String> variables = new HashMap<>(configured);
+        variables.put("HELIOGRAPH_ERRANT_GTIDS", job.errant().toString());
+        return run(Hook.PRE_REBUILD, job, variables)
                 .thenApply(exit -> exit.code() == 0 ? saved(exit.output()) : SaveResult.failed(exit.failure()));
     }
 

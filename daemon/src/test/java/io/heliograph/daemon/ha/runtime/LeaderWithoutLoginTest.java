@@ -54,6 +54,7 @@ class LeaderWithoutLoginTest {
                         Duration.ofSeconds(1),
                         Duration.ZERO,
                         Map.of(),
+                        alias -> Map.of(),
                         Duration.ZERO,
                         FailoverLimit.DEFAULT),
                 new NamedServers(node.state.machine()::state),

@@ -58,6 +58,7 @@ class LiveRebuildsTest {
         rebuilds = new LiveRebuilds(
                 new AdminConnections(null, alias -> null),
                 Map.of(Hook.PRE_REBUILD, hook, Hook.REBUILD, hook),
+                alias -> Map.of("HELIOGRAPH_ADMIN_USER", "only for a save"),
                 job -> mayErase);
     }
 

@@ -131,7 +131,7 @@ public final class Daemon implements AutoCloseable {
         Logging logging = Logging.ofProcess();
         logging.apply(configuration.log());
         SighupHandler sighup = SighupHandler.listen();
-        SecurityWarnings.of(configuration).forEach(LOG::warn);
+        SecurityWarnings.ofListeners(configuration).forEach(LOG::warn);
         checkOpenFiles(configuration);
 
         DeferredStateListener listener = new DeferredStateListener();

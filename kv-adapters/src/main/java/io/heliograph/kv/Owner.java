@@ -69,9 +69,9 @@ public record Owner(String name, long epoch, long group) {
         }
         Optional<Owner> other = parse(found);
         if (other.isEmpty() || !other.get().name.equals(name)) {
-            return Optional.of(new StoreResult.Rejected(
-                    "the store belongs to '" + other.map(Owner::name).orElse(found) + "', not to '" + name
-                            + "'; to take ownership, run heliograph adopt"));
+            return Optional.of(new StoreResult.Rejected("the store belongs to '"
+                    + ErrorMessages.oneLine(other.map(Owner::name).orElse(found)) + "', not to '" + name
+                    + "'; to take ownership, run heliograph adopt"));
         }
         return isOtherGroup(other.get()) && other.get().epoch >= epoch
                 ? Optional.of(new StoreResult.Fenced(Revision.of(other.get().epoch, LAST_INDEX)))

@@ -1,6 +1,6 @@
 package io.heliograph.kv;
 
-/** A range read found more than {@link StoreAdapter#MAX_READ_BYTES}. {@link StoreAdapter#readKeys} still works. */
+/** A read found more than {@link StoreAdapter#MAX_READ_BYTES}. Reading fewer keys at a time still works. */
 public final class ReadLimitExceededException extends StoreException {
 
     private static final long serialVersionUID = 1L;

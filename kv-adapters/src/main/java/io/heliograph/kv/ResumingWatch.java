@@ -3,80 +3,96 @@ package io.heliograph.kv;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link StoreAdapter#watch} for a store whose watches are streams that can end. It has no timer and no
- * back-off: the adapter calls {@link #resume} whenever the store has responded to a {@link StoreAdapter#ping}.
+ * Implements {@link StoreAdapter#watch} and {@link StoreAdapter#watchProblem} for all stores with watches. It has no
+ * timer and no back-off: the adapter calls {@link #resume} whenever the store has responded to a
+ * {@link StoreAdapter#ping}.
  *
  * <p>Threads: any.
  */
 public final class ResumingWatch implements AutoCloseable {
 
+    /** Single failures are normal: tokens expire, and servers and proxies end long requests. */
+    private static final int FAILURES_BEFORE_PROBLEM = 3;
+
     /** The open watches of a store. */
     public interface Stream extends AutoCloseable {
 
-        /** Whether changes can be missed from now on. */
-        boolean hasEnded();
-
-        /**
-         * Whether the store does not permit it. The next attempt will most likely fail too, so it must not cause a
-         * drift check.
-         */
-        default boolean isDenied() {
-            return false;
-        }
+        /** Why changes can be missed from now on, in one line; empty while the stream works. */
+        Optional<String> failure();
 
         @Override
-        void close();
+        default void close() {}
     }
 
-    private final BiFunction<Collection<String>, Consumer<String>, Optional<Stream>> opener;
-    private Set<String> prefixes = Set.of();
+    /** Opens the watches of a store. */
+    public interface Opener {
+
+        /**
+         * Takes the arguments of {@link StoreAdapter#watch}, and waits until the store has accepted or refused the
+         * watches.
+         *
+         * @return a stream, which may have failed already
+         */
+        Stream open(Collection<String> paths, Consumer<String> changed);
+    }
+
+    private final Opener opener;
+    private Set<String> paths = Set.of();
     private Consumer<String> changed = key -> {};
     private @Nullable Stream stream;
+    private int consecutiveFailures;
     private boolean isClosed;
+    private volatile String problem = "";
 
-    /**
-     * @param opener gets the arguments of {@link StoreAdapter#watch}; returns empty if the store cannot be watched now
-     */
-    public ResumingWatch(BiFunction<Collection<String>, Consumer<String>, Optional<Stream>> opener) {
+    public ResumingWatch(Opener opener) {
         this.opener = opener;
     }
 
+    /** A stream that could not be opened. */
+    public static Stream failed(Exception cause) {
+        return () -> Optional.of(ErrorMessages.oneLine(cause));
+    }
+
     /** See {@link StoreAdapter#watch}. */
-    public synchronized void watch(Collection<String> paths, Consumer<String> listener) {
+    public synchronized void watch(Collection<String> wanted, Consumer<String> listener) {
         changed = listener;
-        if (!prefixes.equals(Set.copyOf(paths)) || needsReopening()) {
-            prefixes = Set.copyOf(paths);
+        if (!paths.equals(Set.copyOf(wanted))) {
+            paths = Set.copyOf(wanted);
             reopen();
         }
     }
 
-    /** Opens the stream again if it has ended, and then reports that any key may have changed. */
+    /** Opens the stream again if it has failed. If that succeeds, reports that any key may have changed. */
     public synchronized void resume() {
-        if (needsReopening()) {
-            boolean wasDenied = stream != null && stream.isDenied();
+        Optional<String> failure = failure();
+        consecutiveFailures = failure.isEmpty() ? 0 : consecutiveFailures + 1;
+        problem = consecutiveFailures < FAILURES_BEFORE_PROBLEM ? "" : failure.orElseThrow();
+        if (failure.isPresent()) {
             reopen();
-            if (stream != null && !wasDenied) {
-                prefixes.forEach(changed);
+            if (failure().isEmpty()) {
+                paths.forEach(changed);
             }
         }
     }
 
-    private boolean needsReopening() {
-        return stream == null || stream.hasEnded();
+    /** See {@link StoreAdapter#watchProblem}. */
+    public String problem() {
+        return problem;
+    }
+
+    private Optional<String> failure() {
+        return stream == null ? Optional.empty() : stream.failure();
     }
 
     private void reopen() {
         if (stream != null) {
             stream.close();
         }
-        stream = isClosed || prefixes.isEmpty()
-                ? null
-                : opener.apply(prefixes, changed).orElse(null);
+        stream = isClosed || paths.isEmpty() ? null : opener.open(paths, changed);
     }
 
     @Override

@@ -35,7 +35,7 @@ import java.util.function.Consumer;
 public interface StoreAdapter extends AutoCloseable {
 
     /**
-     * Maximum size of a range read: a sixteenth of the maximum heap, at least 16 MiB. It protects the heap when other
+     * Maximum size of a read: a sixteenth of the maximum heap, at least 16 MiB. It protects the heap when other
      * applications store large data below the same prefix.
      */
     long MAX_READ_BYTES = Math.max(16L << 20, Runtime.getRuntime().maxMemory() / 16);
@@ -85,6 +85,7 @@ public interface StoreAdapter extends AutoCloseable {
      * Reads exactly these keys, in as many requests as necessary.
      *
      * @return the keys that exist, in no particular order
+     * @throws ReadLimitExceededException when the result is larger than {@link #MAX_READ_BYTES}
      * @throws StoreException when the store cannot be read
      */
     List<StoredEntry> readKeys(Collection<String> keys) throws StoreException;
@@ -93,11 +94,20 @@ public interface StoreAdapter extends AutoCloseable {
      * Reports keys that any client changes, until {@link #close}. Best effort: changes can be missed, for example
      * during an outage, and a store without watches reports none.
      *
-     * @param prefixes paths without a trailing slash; replace those of an earlier call
+     * @param prefixes paths without a trailing slash, which replace those of an earlier call. The keys below them are
+     *     watched; the empty path stands for all keys
      * @param changed receives each key, or a path if any key below it may have changed, on a thread that it must not
      *     block
      */
     default void watch(Collection<String> prefixes, Consumer<String> changed) {}
+
+    /**
+     * Why the watch has failed at each of the last few {@link #ping}s, in one line; empty if it has not. Does not
+     * block.
+     */
+    default String watchProblem() {
+        return "";
+    }
 
     /**
      * Finds services that differ from {@link WriteSet#service}. Services that cannot be published, see {@link

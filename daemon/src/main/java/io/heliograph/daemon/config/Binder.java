@@ -178,7 +178,7 @@ final class Binder {
             case Key.ADDRESS -> HostPort.parse(text);
             default -> {}
         }
-        return key.type().equals(Key.FILE) ? Section.secret(block.resolve(text)) : text;
+        return text;
     }
 
     private static Duration duration(String text, String[] range) {

@@ -9,9 +9,11 @@ import io.heliograph.kv.StoreTls;
 import io.heliograph.kv.jdbc.JdbcSettings;
 import io.heliograph.kv.kubernetes.KubernetesSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperAccessSettings;
+import io.heliograph.kv.zookeeper.ZooKeeperTlsSettings;
 import io.heliograph.raft.TlsFiles;
 import io.heliograph.raft.net.TlsContext;
 import io.heliograph.raft.net.TlsFilesException;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -27,6 +29,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -389,6 +392,28 @@ public record Configuration(
 
         /** The options that all types have. */
         StoreOptions options();
+
+        /**
+         * The files and directories with this store's secrets and certificates.
+         *
+         * @throws IOException if a file that names further files cannot be read
+         */
+        default List<Path> files() throws IOException {
+            return Binder.files("", this, key -> true).toList();
+        }
+
+        /** The setting that skips the check of the server's certificate or name; empty if there is none. */
+        default Optional<String> unverifiedTls() {
+            return Optional.empty();
+        }
+
+        /** The line about {@link #unverifiedTls} for the log and for {@code check-config}. */
+        default Optional<String> tlsWarning() {
+            return unverifiedTls()
+                    .map(
+                            setting -> "STORE NOT VERIFIED: with " + setting + ", anyone on the way to store " + name()
+                                    + " can take its login and change masters; verify the server with its CA, see docs/how-to/stores.md");
+        }
     }
 
     /** Action on drift. */
@@ -434,7 +459,7 @@ public record Configuration(
     /**
      * Certificates of a client of ZooKeeper or etcd.
      *
-     * @param ca CA certificates that verify the server (PEM). Changed files are loaded at the next reload.
+     * @param ca CA certificates that verify the server (PEM).
      * @param certificate Client certificate (PEM); needs `key`.
      * @param key Private key of the client certificate (PEM, not encrypted).
      */
@@ -457,7 +482,7 @@ public record Configuration(
 
     /**
      * @param ca CA certificates that verify the agent (PEM), or a directory of them. Default: `CONSUL_CACERT`,
-     *     `CONSUL_CAPATH`, or those of the JVM. Changed files are loaded at the next reload.
+     *     `CONSUL_CAPATH`, or those of the JVM.
      * @param certificate Client certificate (PEM); needs `key`. Default: `CONSUL_CLIENT_CERT`.
      * @param key Private key of the client certificate (PEM, not encrypted). Default: `CONSUL_CLIENT_KEY`.
      * @param serverName Name in the agent's certificate, such as `server.dc1.consul`. Default:
@@ -496,7 +521,7 @@ public record Configuration(
     /**
      * @param url URL of the local Consul agent. `CONSUL_HTTP_ADDR` can replace it
      *     ([consul.md](../how-to/stores/consul.md#consuls-environment-variables)).
-     * @param tokenFile File of the ACL token. Changes apply within a second. Default: `CONSUL_HTTP_TOKEN_FILE`, or the
+     * @param tokenFile File of the ACL token. Default: `CONSUL_HTTP_TOKEN_FILE`, or the
      *     token in `CONSUL_HTTP_TOKEN`.
      * @param tls certificates for an {@code https} URL; null for Java's default truststore
      * @param datacenters Consul datacenters to write to through this agent. A variable can only set `local` or `all`.
@@ -524,6 +549,11 @@ public record Configuration(
         /** Every datacenter that the agent knows. */
         public static final List<String> ALL = List.of("all");
 
+        @Override
+        public Optional<String> unverifiedTls() {
+            return environment.isVerified() ? Optional.empty() : Optional.of("CONSUL_HTTP_SSL_VERIFY=false");
+        }
+
         ConsulStore with(ConsulEnvironment variables, KeyLayout layout) {
             return new ConsulStore(
                     name,
@@ -546,49 +576,86 @@ public record Configuration(
     public record ZooKeeperStore(
             @Key(type = Key.NAME) String name,
             @Key(type = "servers, and a path") String connect,
-            @Key(inline = true, block = ZooKeeperAccess.class) ZooKeeperAccessSettings access,
+            @Key(inline = true) ZooKeeperAccess access,
             @Key(inline = true) StoreOptions options)
             implements Store {}
 
     /** ACL of the znodes that this node creates. */
-    enum Acl {
+    public enum Acl {
         OPEN,
         CREATOR
     }
 
     /** How the login is sent to ZooKeeper. */
-    enum AuthScheme {
+    public enum AuthScheme {
         DIGEST,
         SASL
     }
 
     /**
-     * @param login File with the login, one line `user:password`.
+     * @param authFile File with the login, one line `user:password`.
      * @param authScheme How the login is sent: with ZooKeeper's `digest` scheme, or with `sasl` (DIGEST-MD5).
      * @param acl Access of other clients to the znodes that this node creates: `open` allows everything, `creator` only
      *     reads. Default: `creator` with an `auth-file`, otherwise `open`.
      */
-    record ZooKeeperAccess(
-            @Key(value = "auth-file", type = Key.FILE) @Nullable String login,
+    public record ZooKeeperAccess(
+            @Key @Nullable Path authFile,
             @Key(fallback = "digest") AuthScheme authScheme,
             @Key @Nullable ClientTlsFiles tls,
-            @Key @Nullable Acl acl) {}
+            @Key @Nullable Acl acl) {
+
+        /**
+         * Reads the login, and returns the settings of the adapter.
+         *
+         * @throws IllegalArgumentException if the file cannot be read, or holds no login
+         */
+        public ZooKeeperAccessSettings settings() {
+            String login = authFile == null ? null : Section.secret(authFile);
+            return new ZooKeeperAccessSettings(
+                    login, authScheme == AuthScheme.SASL, login != null && acl != Acl.OPEN, tlsSettings());
+        }
+
+        @Nullable
+        ZooKeeperTlsSettings tlsSettings() {
+            return tls == null ? null : new ZooKeeperTlsSettings(tls.ca(), tls.certificate(), tls.key());
+        }
+    }
 
     /**
      * @param url JDBC URL of the database: `jdbc:mariadb:`, `jdbc:mysql:`, `jdbc:postgresql:` or `jdbc:sqlite:`.
      * @param user Database user.
-     * @param password File with the password of the user.
+     * @param passwordFile File with the password of the user.
      * @param table Table of the keys, optionally with a schema. Created if it does not exist.
      */
     public record JdbcStore(
             @Key(type = Key.NAME) String name,
             @Key(type = "JDBC URL") String url,
             @Key @Nullable String user,
-            @Key(value = "password-file", type = Key.FILE) @Nullable String password,
+            @Key @Nullable Path passwordFile,
             @Key(type = "name of a table", fallback = JdbcSettings.DEFAULT_TABLE) String table,
             @Key(inline = true) StoreOptions options)
             implements Store {
-        /** Omits URL and password, which can contain secrets. */
+        /**
+         * Reads the password; null without a file.
+         *
+         * @throws IllegalArgumentException if the file cannot be read
+         */
+        public @Nullable String password() {
+            return passwordFile == null ? null : Section.secret(passwordFile);
+        }
+
+        @Override
+        public List<Path> files() {
+            return Stream.concat(Stream.ofNullable(passwordFile), JdbcSettings.filesOf(url).stream())
+                    .toList();
+        }
+
+        @Override
+        public Optional<String> unverifiedTls() {
+            return JdbcSettings.unverifiedTlsOf(url);
+        }
+
+        /** Omits the URL, which can contain secrets. */
         @Override
         public String toString() {
             return "JdbcStore[name=" + name + ", user=" + user + "]";
@@ -599,7 +666,7 @@ public record Configuration(
      * @param endpoints Client URLs of the members, such as `[https://etcd1:2379, https://etcd2:2379]`.
      * @param prefix Precedes every key; ends with a slash.
      * @param user User of etcd's authentication; needs `password-file`.
-     * @param password File with the password of the user.
+     * @param passwordFile File with the password of the user.
      * @param tls certificates for {@code https}; null for Java's default truststore
      */
     public record EtcdStore(
@@ -607,14 +674,17 @@ public record Configuration(
             @Key(type = "list of URLs", required = true) List<String> endpoints,
             @Key(type = "path", fallback = "/") String prefix,
             @Key @Nullable String user,
-            @Key(value = "password-file", type = Key.FILE) @Nullable String password,
+            @Key @Nullable Path passwordFile,
             @Key @Nullable ClientTlsFiles tls,
             @Key(inline = true) StoreOptions options)
             implements Store {
-        /** Omits the password. */
-        @Override
-        public String toString() {
-            return "EtcdStore[name=" + name + ", endpoints=" + endpoints + "]";
+        /**
+         * Reads the password; null without a file.
+         *
+         * @throws IllegalArgumentException if the file cannot be read
+         */
+        public @Nullable String password() {
+            return passwordFile == null ? null : Section.secret(passwordFile);
         }
     }
 
@@ -671,15 +741,28 @@ public record Configuration(
                     && Objects.equals(context, other.context);
         }
 
-        /** The settings of the adapter. */
-        public KubernetesSettings settings(Owner owner) {
-            KubernetesSettings.Login login = kubeconfig != null
+        @Override
+        public List<Path> files() throws IOException {
+            return login().files();
+        }
+
+        @Override
+        public Optional<String> unverifiedTls() {
+            return login().unverifiedTls();
+        }
+
+        private KubernetesSettings.Login login() {
+            return kubeconfig != null
                     ? new KubernetesSettings.Kubeconfig(kubeconfig, context)
                     : new KubernetesSettings.ServiceAccount(
                             Objects.requireNonNull(url),
                             Objects.requireNonNullElse(serviceAccount, POD_SERVICE_ACCOUNT));
+        }
+
+        /** The settings of the adapter. */
+        public KubernetesSettings settings(Owner owner) {
             return new KubernetesSettings(
-                    name, owner, login, namespace, port, ipFamily == IpFamily.IPV6, options.timeout());
+                    name, owner, login(), namespace, port, ipFamily == IpFamily.IPV6, options.timeout());
         }
     }
 }

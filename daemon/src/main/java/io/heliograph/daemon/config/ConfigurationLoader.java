@@ -40,7 +40,6 @@ import io.heliograph.kv.jdbc.JdbcSettings;
 import io.heliograph.kv.kubernetes.KubernetesSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperAccessSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperSettings;
-import io.heliograph.kv.zookeeper.ZooKeeperTlsSettings;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.TlsFiles;
 import io.heliograph.raft.net.TlsContext;
@@ -428,26 +427,21 @@ public final class ConfigurationLoader {
                 read.with(consulEnvironment, read.services() ? keys.withServices(masterPrefix, services) : keys), at);
     }
 
-    private ZooKeeperAccessSettings check(ZooKeeperAccess access, Section at) {
+    private ZooKeeperAccess check(ZooKeeperAccess access, Section at) {
         ClientTlsFiles tls = access.tls();
         TlsFiles own = tls == null ? null : tls.own();
         if (own != null && isEdDsa(own.key())) {
             at.section("tls").problem("key", own.key() + " is an Ed25519 key, which ZooKeeper's client cannot read");
         }
-        String login = access.login();
-        boolean isCreatorOnly = access.acl() == null ? login != null : access.acl() == Acl.CREATOR;
-        if (isCreatorOnly && !at.has("auth-file")) {
+        if (access.acl() == Acl.CREATOR && !at.has("auth-file")) {
             at.problem("acl", "'creator' needs an auth-file");
         }
         boolean isSasl = access.authScheme() == AuthScheme.SASL;
         if (isSasl && !at.has("auth-file")) {
             at.problem("auth-scheme", "'sasl' needs an auth-file");
         }
-        ZooKeeperTlsSettings files =
-                tls == null ? null : new ZooKeeperTlsSettings(tls.ca(), tls.certificate(), tls.key());
-        return check(at, "auth-file", () -> new ZooKeeperAccessSettings(login, false, files))
-                ? new ZooKeeperAccessSettings(login, isSasl, isCreatorOnly && login != null, files)
-                : new ZooKeeperAccessSettings(null, false, files);
+        check(at, "auth-file", access::settings);
+        return access;
     }
 
     private static boolean isEdDsa(Path key) {
@@ -463,11 +457,17 @@ public final class ConfigurationLoader {
         check(
                 at,
                 "connect",
-                () -> new ZooKeeperSettings(store.name(), ANY_OWNER, store.connect(), store.access(), timeout));
+                () -> new ZooKeeperSettings(
+                        store.name(),
+                        ANY_OWNER,
+                        store.connect(),
+                        new ZooKeeperAccessSettings(null, false, store.access().tlsSettings()),
+                        timeout));
         return add(store, at);
     }
 
     private JdbcStore check(JdbcStore store, Section at) {
+        check(at, "password-file", store::password);
         if (check(at, "url", () -> settings(store, JdbcSettings.DEFAULT_TABLE))) {
             check(at, "table", () -> settings(store, store.table()));
         }
@@ -480,12 +480,13 @@ public final class ConfigurationLoader {
                 ANY_OWNER,
                 store.url(),
                 store.user(),
-                store.password(),
+                null,
                 store.options().timeout(),
                 table);
     }
 
     private EtcdStore check(EtcdStore store, Section at) {
+        check(at, "password-file", store::password);
 
         if (check(at, "endpoints", () -> EtcdSettings.checkEndpoints(store.endpoints()))
                 && at.isWritten("tls")

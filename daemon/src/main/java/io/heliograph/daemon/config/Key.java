@@ -23,9 +23,6 @@ import java.lang.annotation.Target;
     String ADDRESS = "host:port";
     String URL = "http or https URL";
 
-    /** The component has the content of the file. */
-    String FILE = "file";
-
     /** Name of the key, if it is not that of the component. */
     String value() default "";
 

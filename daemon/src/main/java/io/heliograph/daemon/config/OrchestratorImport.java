@@ -414,6 +414,12 @@ public final class OrchestratorImport {
                     "ConsulAclToken",
                     "is in consul.token next to this file; it also needs write access to keys below heliograph/");
         }
+        if (url.startsWith("https:") && ca.isEmpty()) {
+            note(
+                    "ConsulAddress",
+                    "uses https, and Heliograph verifies the agent's certificate, unlike orchestrator;"
+                            + " for a private CA, set tls.ca and tls.server-name in the store consul");
+        }
         if (everywhere) {
             store.put("datacenters", "all");
         }

@@ -2,12 +2,15 @@ package io.heliograph.daemon.delivery;
 
 import io.heliograph.daemon.delivery.DriftScan.Drift;
 import io.heliograph.daemon.delivery.DriftSettings.Policy;
+import io.heliograph.kv.Fences;
+import io.heliograph.kv.Limits;
 import io.heliograph.kv.StoreException;
 import io.heliograph.kv.WriteSet;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,9 +19,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,8 +43,8 @@ final class DriftCheck {
 
     private static final Logger LOG = LoggerFactory.getLogger(DriftCheck.class);
     private static final int EXAMPLES = 3;
-    /** Limit for the set of changed keys; the next full scan covers any beyond it. */
-    private static final int MAX_CHANGED_KEYS = 100_000;
+    /** Limit for the set of changed keys; beyond it, all keys count as changed. */
+    private static final int MAX_CHANGED_KEYS = 10_000;
 
     /** After a partial scan of more write sets than this, the next one is delayed. */
     private static final int LARGE_PARTIAL_SCAN = 100;
@@ -80,7 +85,7 @@ final class DriftCheck {
     private final InstantSource clock;
     private final RandomGenerator random;
 
-    /** Keys in the store's layout, or their trees, that any client has changed since the last scan. */
+    /** Keys in the store's layout, or paths above them, that any client has changed since the last scan. */
     private final Set<String> changedKeys = ConcurrentHashMap.newKeySet();
 
     private long dueMillis;
@@ -88,11 +93,14 @@ final class DriftCheck {
     /** When the next liveness check is due, unless another request reaches the store first. */
     private long livenessDueMillis;
 
-    /**
-     * Whether no watch is open, because the last full scan had no write set. The first delivery then causes a full
-     * scan.
-     */
-    private boolean isUnwatched;
+    /** The paths that the last full scan has watched. */
+    private volatile Set<String> watched = Set.of();
+
+    /** Number of delivered write sets when {@link #watched} was last compared with them. */
+    private int watchedWriteSets;
+
+    /** Why the watch keeps failing; empty if it works. */
+    private volatile String watchProblem = "";
 
     private @Nullable RunningScan running;
     /** Why the last scan could not compare the store, or why some services are not published; empty if neither. */
@@ -129,7 +137,7 @@ final class DriftCheck {
         } else if (running == null && isIdle && !changedKeys.isEmpty() && clock.millis() >= partialDueMillis) {
             startPartial();
         } else if (running == null && isIdle && clock.millis() >= livenessDueMillis) {
-            if (isUnwatched && delivered().findAny().isPresent()) {
+            if (needsOtherWatch()) {
                 start(true);
             } else {
                 start(true, List.of());
@@ -144,7 +152,35 @@ final class DriftCheck {
         if (!finished.isPartial) {
             dueMillis = clock.millis() + interval - interval / 10 + random.nextLong(interval / 5 + 1);
         }
+        checkWatch();
         return Optional.of(evaluate(finished, finished.result.join()));
+    }
+
+    /** Reports a watch that keeps failing, and replaces it by frequent scans. */
+    private void checkWatch() {
+        String cause = store.adapter().watchProblem();
+        if (cause.isEmpty()) {
+            watchProblem = "";
+            return;
+        }
+        if (watchProblem.isEmpty()) {
+            LOG.warn("Watch of store {} keeps failing: {}", store.name(), cause);
+        }
+        watchProblem = "the watch keeps failing, so drift is found late: " + cause
+                + "; check the permissions for the keys below '" + String.join("', '", new TreeSet<>(watched))
+                + "', and any proxy";
+        runWithin(RETRY);
+    }
+
+    /** Whether write sets were delivered outside the watched paths. A full scan then replaces the watch. */
+    private boolean needsOtherWatch() {
+        List<WriteSet> delivered = delivered().toList();
+        if (delivered.size() == watchedWriteSets) {
+            return false;
+        }
+        watchedWriteSets = delivered.size();
+        return !watched.containsAll(DriftScan.parents(
+                delivered.stream().flatMap(set -> store.arranged(set).stream()).toList()));
     }
 
     private void start(boolean isIdle) {
@@ -154,7 +190,7 @@ final class DriftCheck {
             return;
         }
         changedKeys.clear();
-        isUnwatched = delivered.isEmpty();
+        watchedWriteSets = delivered.size();
         start(false, delivered);
     }
 
@@ -172,7 +208,7 @@ final class DriftCheck {
         List<WriteSet> delivered = delivered()
                 .filter(set -> store.arranged(set).stream()
                         .flatMap(arranged -> arranged.keys().stream())
-                        .anyMatch(key -> keys.contains(key) || keys.contains(DriftScan.tree(key)) || keys.contains("")))
+                        .anyMatch(key -> keys.contains("") || !Collections.disjoint(keys, Fences.possibleHeads(key))))
                 .toList();
         // rate limit: other applications may write to the same tree continuously
         partialDueMillis = clock.millis() + (delivered.size() > LARGE_PARTIAL_SCAN ? RETRY.toMillis() : 0);
@@ -189,10 +225,11 @@ final class DriftCheck {
                 CompletableFuture.supplyAsync(() -> scan(isPartial, delivered), settings.scanner()));
     }
 
-    /** Records a watch event: this key, or a key in this tree, has changed. */
+    /** Records a watch event: this key, or a key below this path, has changed. */
     void changed(String key) {
-        if (changedKeys.size() < MAX_CHANGED_KEYS) {
-            changedKeys.add(key);
+        // a longer key belongs to another application
+        if (key.length() <= Limits.MAX_KEY_BYTES) {
+            changedKeys.add(changedKeys.size() < MAX_CHANGED_KEYS ? key : "");
         }
     }
 
@@ -220,7 +257,8 @@ final class DriftCheck {
         }
         if (!isPartial) {
             // before the comparison, so that no change is missed
-            store.adapter().watch(DriftScan.trees(arranged.values()), this::changed);
+            watched = DriftScan.parents(arranged.values());
+            store.adapter().watch(watched, this::changed);
         }
         Map<String, Drift> drift = new TreeMap<>();
         DriftScan.find(store.adapter(), arranged.values())
@@ -236,8 +274,9 @@ final class DriftCheck {
             problem = "not verified: " + result.problem;
             if (result.isOutage) {
                 livenessDueMillis = clock.millis() + Backoff.CAP.toMillis();
-                runWithin(RETRY);
             }
+            // the watch does not report again what this scan should have compared
+            runWithin(RETRY);
             Optional<String> outage = result.isOutage ? Optional.of(result.problem) : Optional.empty();
             return new ScanReport(List.of(), List.of(), outage);
         }
@@ -342,8 +381,10 @@ final class DriftCheck {
         return at < 0 ? Optional.empty() : Optional.of(Duration.ofMillis(clock.millis() - at));
     }
 
-    /** Why the last check failed, or why some services are not published; empty if neither. */
+    /**
+     * Why the last check failed, why some services are not published, and why the watch fails; empty if all is well.
+     */
     String problem() {
-        return problem;
+        return Stream.of(problem, watchProblem).filter(text -> !text.isEmpty()).collect(Collectors.joining("; "));
     }
 }

@@ -2,6 +2,7 @@ package io.heliograph.daemon.delivery;
 
 import io.heliograph.fsm.DesiredState;
 import io.heliograph.kv.Entry;
+import io.heliograph.kv.ReadLimitExceededException;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreException;
@@ -9,12 +10,12 @@ import io.heliograph.kv.StoredEntry;
 import io.heliograph.kv.WriteSet;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /**
  * Compares a store with the delivered write sets, keys and services. Reads one range per tree, that is, per first
@@ -26,6 +27,11 @@ final class DriftScan {
 
     /** Number of keys in one call, if keys are read one by one. */
     private static final int KEYS_PER_CALL = 2000;
+
+    private static final int LARGE_VALUES_PER_CALL = 16;
+
+    /** A stored value is cut off this many characters after the length of the delivered one. A blank master fits. */
+    private static final int EXTRA_CHARACTERS = 256;
 
     /**
      * Difference between a delivered write set and the store.
@@ -45,6 +51,9 @@ final class DriftScan {
     /** The delivered keys that are in the store. */
     private final Map<String, StoredEntry> found = new HashMap<>();
 
+    /** The delivered values, by key. */
+    private final Map<String, String> expected = new HashMap<>();
+
     private DriftScan() {}
 
     /**
@@ -56,10 +65,9 @@ final class DriftScan {
      */
     static Map<String, Drift> find(StoreAdapter adapter, Collection<WriteSet> delivered) throws StoreException {
         DriftScan scan = new DriftScan();
-        Set<String> keys = new HashSet<>();
-        delivered.forEach(set -> keys.addAll(set.keys()));
+        delivered.forEach(set -> set.entries().forEach(entry -> scan.expected.put(entry.key(), entry.value())));
         for (String prefix : prefixes(delivered)) {
-            scan.read(adapter, prefix, keys);
+            scan.read(adapter, prefix);
         }
         Map<String, Drift> drifted = new TreeMap<>();
         adapter.findServiceDrift(delivered)
@@ -72,21 +80,45 @@ final class DriftScan {
      * Reads the range below the prefix, or our keys one by one if that fails: with the data of other applications, the
      * range can be too large, or time out.
      */
-    private void read(StoreAdapter adapter, String prefix, Set<String> keys) throws StoreException {
+    private void read(StoreAdapter adapter, String prefix) throws StoreException {
         try {
-            keep(adapter.read(prefix), keys);
+            keep(adapter.read(prefix));
         } catch (StoreException e) {
-            List<String> ours = keys.stream()
+            List<String> ours = expected.keySet().stream()
                     .filter(key -> DesiredState.isBelow(key, prefix))
                     .toList();
-            for (int from = 0; from < ours.size(); from += KEYS_PER_CALL) {
-                keep(adapter.readKeys(ours.subList(from, Math.min(ours.size(), from + KEYS_PER_CALL))), keys);
+            readKeys(adapter, ours);
+        }
+    }
+
+    /** Reads fewer keys at a time if other clients have overwritten them with large values. */
+    private void readKeys(StoreAdapter adapter, List<String> keys) throws StoreException {
+        int perCall = KEYS_PER_CALL;
+        int from = 0;
+        while (from < keys.size()) {
+            List<String> part = keys.subList(from, Math.min(keys.size(), from + perCall));
+            try {
+                keep(adapter.readKeys(part));
+                from += part.size();
+            } catch (ReadLimitExceededException e) {
+                if (part.size() == 1) {
+                    throw e;
+                }
+                perCall = Math.min(LARGE_VALUES_PER_CALL, part.size() / 2);
             }
         }
     }
 
-    private void keep(List<StoredEntry> entries, Set<String> keys) {
-        entries.stream().filter(entry -> keys.contains(entry.key())).forEach(entry -> found.put(entry.key(), entry));
+    private void keep(List<StoredEntry> entries) {
+        for (StoredEntry entry : entries) {
+            String delivered = expected.get(entry.key());
+            if (delivered != null) {
+                int length = Math.min(entry.value().length(), delivered.length() + EXTRA_CHARACTERS);
+                found.put(
+                        entry.key(),
+                        new StoredEntry(entry.key(), entry.value().substring(0, length), entry.revision()));
+            }
+        }
     }
 
     /** A deleted key with an older revision was restored from a backup; one without a revision is a manual entry. */
@@ -129,28 +161,29 @@ final class DriftScan {
 
     /** The longest common path of the keys of each tree. */
     static Collection<String> prefixes(Collection<WriteSet> sets) {
-        Map<String, String> byTree = byTree(sets);
-        return byTree.size() > MAX_TREES ? List.of("") : byTree.values();
+        return commonPaths(sets, key -> key);
     }
 
-    /** The first segments of the keys. */
-    static Collection<String> trees(Collection<WriteSet> sets) {
-        Map<String, String> byTree = byTree(sets);
-        return byTree.size() > MAX_TREES ? List.of("") : byTree.keySet();
+    /**
+     * The paths to watch: for each tree, the longest path above all its keys. A wider one could exceed the permissions.
+     */
+    static Set<String> parents(Collection<WriteSet> sets) {
+        Collection<String> parents = commonPaths(sets, key -> key.substring(0, Math.max(0, key.lastIndexOf('/'))));
+        return parents.contains("") ? Set.of("") : Set.copyOf(parents);
     }
 
-    private static Map<String, String> byTree(Collection<WriteSet> sets) {
+    private static Collection<String> commonPaths(Collection<WriteSet> sets, UnaryOperator<String> pathOfKey) {
         Map<String, String> byTree = new TreeMap<>();
         for (WriteSet set : sets) {
             for (Entry entry : set.entries()) {
-                byTree.merge(tree(entry.key()), entry.key(), DriftScan::commonPath);
+                byTree.merge(tree(entry.key()), pathOfKey.apply(entry.key()), DriftScan::commonPath);
             }
         }
-        return byTree;
+        return byTree.size() > MAX_TREES ? List.of("") : byTree.values();
     }
 
     /** The first segment of a key. */
-    static String tree(String key) {
+    private static String tree(String key) {
         int slash = key.indexOf('/');
         return slash < 0 ? key : key.substring(0, slash);
     }

@@ -1,13 +1,8 @@
 package io.heliograph.daemon.layout;
 
 import io.heliograph.kv.MasterService;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
+import io.heliograph.kv.ServiceNames;
 import java.util.List;
-import java.util.Locale;
-import java.util.regex.Pattern;
 
 /**
  * Name and tags of the services that publish masters. {@code {alias}} stands for the cluster.
@@ -18,22 +13,14 @@ import java.util.regex.Pattern;
 public record ServiceTemplate(String name, List<String> tags) {
 
     /** Default template of the name. It is always that of the ID, so that a new name replaces the old registration. */
-    public static final String DEFAULT_NAME = "{alias}-master";
+    public static final String DEFAULT_NAME = ServiceNames.DEFAULT;
 
     /** The default name, without tags. */
     public static final ServiceTemplate DEFAULT = new ServiceTemplate(DEFAULT_NAME, List.of());
 
     private static final String ALIAS = "{alias}";
 
-    /** Length of a DNS label (RFC 1035, section 2.3.4). */
-    private static final int MAX_LENGTH = 63;
-
     private static final int MAX_TAGS = 32;
-
-    private static final int HASH_BYTES = 4;
-
-    /** Matches a DNS label that does not end like a hash: that could be the name of another cluster's service. */
-    private static final Pattern PLAIN = Pattern.compile("([a-z0-9]+-)*+(?![0-9a-f]{8}$)[a-z0-9]+");
 
     public ServiceTemplate {
         tags = List.copyOf(tags);
@@ -70,29 +57,7 @@ public record ServiceTemplate(String name, List<String> tags) {
         return new MasterService(DEFAULT.nameOf(alias), nameOf(alias), filled, alias, address, port);
     }
 
-    /**
-     * Inserts the alias, if that gives a DNS label. Otherwise other characters become hyphens, and a hash of the alias
-     * follows, so that two clusters never share a service.
-     */
     String nameOf(String alias) {
-        int room = MAX_LENGTH - (name.length() - ALIAS.length());
-        if (alias.length() <= room && PLAIN.matcher(alias).matches()) {
-            return name.replace(ALIAS, alias);
-        }
-        String label =
-                alias.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-").replaceAll("^-|-$", "");
-        String hash = "-" + hash(alias);
-        return name.replace(
-                ALIAS,
-                (label.substring(0, Math.min(label.length(), room - hash.length())) + hash).replaceAll("^-", ""));
-    }
-
-    private static String hash(String alias) {
-        try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(alias.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(digest, 0, HASH_BYTES);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
+        return ServiceNames.of(name, alias);
     }
 }

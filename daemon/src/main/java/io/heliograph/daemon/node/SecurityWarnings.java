@@ -12,21 +12,20 @@ public final class SecurityWarnings {
 
     /** Returns one line per insecure setting. */
     public static List<String> of(Configuration configuration) {
+        List<String> warnings = new ArrayList<>(ofListeners(configuration));
+        configuration.stores().forEach(store -> store.tlsWarning().ifPresent(warnings::add));
+        return warnings;
+    }
+
+    /** As {@link #of}, without the stores. A store logs its warning whenever it is opened. */
+    public static List<String> ofListeners(Configuration configuration) {
         List<String> warnings = new ArrayList<>();
         Configuration.Raft raft = configuration.raft();
         if (raft.tls() == null && !Loopback.isLoopback(raft.listen())) {
             warnings.add("NO ENCRYPTION BETWEEN NODES: anyone who can reach raft.listen " + raft.listen()
                     + " can read and change every master; set raft.tls on every node, see docs/how-to/tls.md");
         }
-        for (Configuration.Store store : configuration.stores()) {
-            if (store instanceof Configuration.ConsulStore consul
-                    && !consul.environment().isVerified()) {
-                warnings.add(
-                        "CONSUL NOT VERIFIED: with CONSUL_HTTP_SSL_VERIFY=false, anyone on the way to store "
-                                + store.name()
-                                + " can read its token and change masters; set tls.ca and tls.server-name, see docs/how-to/stores/consul.md");
-            }
-        }
+
         Configuration.Http http = configuration.http();
         if (Loopback.isLoopback(http.listen())) {
             return warnings;

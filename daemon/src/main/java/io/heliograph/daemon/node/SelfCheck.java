@@ -149,7 +149,7 @@ public final class SelfCheck {
                 .map(certificate -> new NodeWarning(
                         now.isAfter(certificate.end) ? Kind.CERTIFICATE_EXPIRED : Kind.CERTIFICATE_EXPIRES,
                         certificate.file + " is not valid after " + certificate.end
-                                + "; renew it as docs/how-to/tls.md describes, then reload the node",
+                                + "; renew it as docs/how-to/tls.md describes",
                         ""));
     }
 

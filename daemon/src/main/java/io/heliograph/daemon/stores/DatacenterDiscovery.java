@@ -1,5 +1,6 @@
 package io.heliograph.daemon.stores;
 
+import io.heliograph.kv.Limits;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreAdapter;
@@ -8,6 +9,7 @@ import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.StoredEntry;
 import io.heliograph.kv.WriteCondition;
 import io.heliograph.kv.WriteSet;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashSet;
@@ -17,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,14 +37,22 @@ final class DatacenterDiscovery implements AutoCloseable {
     private static final Duration INTERVAL = Duration.ofMinutes(1);
     private static final Duration INITIAL_INTERVAL = Duration.ofSeconds(2);
 
+    /** Each datacenter needs a thread, and memory for every head. */
+    private static final int MAX_DATACENTERS = 100;
+
     /** Reads the names of all datacenters from the agent. */
     interface DatacenterSource {
-        List<String> read() throws StoreException;
+        List<String> read() throws StoreException, IOException;
+    }
+
+    /** Adds the store of a datacenter. */
+    interface Listener {
+        void accept(String datacenter) throws IOException;
     }
 
     private final String name;
     private final DatacenterSource agent;
-    private final Consumer<String> found;
+    private final Listener found;
     private final Consumer<String> remove;
     private final Set<String> known = new HashSet<>();
     private final Thread thread;
@@ -53,7 +64,7 @@ final class DatacenterDiscovery implements AutoCloseable {
      * @param found called once for each datacenter
      * @param remove removes a store by name
      */
-    DatacenterDiscovery(String name, DatacenterSource agent, Consumer<String> found, Consumer<String> remove) {
+    DatacenterDiscovery(String name, DatacenterSource agent, Listener found, Consumer<String> remove) {
         this.name = name;
         this.agent = agent;
         this.found = found;
@@ -88,10 +99,19 @@ final class DatacenterDiscovery implements AutoCloseable {
 
     private void discover() {
         try {
-            for (String datacenter : agent.read()) {
-                if (known.add(datacenter)) {
+            List<String> listed = agent.read();
+            if (Stream.concat(known.stream(), listed.stream()).distinct().count() > MAX_DATACENTERS
+                    || listed.stream().anyMatch(each -> each.length() > Limits.MAX_KEY_BYTES)) {
+                problem = "the agent lists more than " + MAX_DATACENTERS
+                        + " datacenters, or an overlong name; list those that you need in 'datacenters'";
+                LOG.warn("Store {}: {}", name, problem);
+                return;
+            }
+            for (String datacenter : listed) {
+                if (!known.contains(datacenter)) {
                     LOG.info("Store {}: found datacenter {}", name, datacenter);
                     found.accept(datacenter);
+                    known.add(datacenter);
                 }
             }
             if (!known.isEmpty()) {
@@ -100,7 +120,7 @@ final class DatacenterDiscovery implements AutoCloseable {
         } catch (RuntimeException e) {
             problem = "invalid response from the Consul agent";
             LOG.warn("Store {}: {}: {}", name, problem, e.getClass().getName());
-        } catch (StoreException e) {
+        } catch (StoreException | IOException e) {
             problem = String.valueOf(e.getMessage());
             LOG.debug("{}", problem);
         }

@@ -25,9 +25,7 @@ import io.heliograph.kv.jdbc.JdbcStoreAdapter;
 import io.heliograph.kv.kubernetes.KubernetesStoreAdapter;
 import io.heliograph.kv.zookeeper.ZooKeeperSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperStoreAdapter;
-import io.heliograph.kv.zookeeper.ZooKeeperTlsSettings;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -41,9 +39,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -112,9 +108,9 @@ public final class StoreManager implements AutoCloseable {
         try {
             for (Store store : next) {
                 OpenStore now = open.get(store.name());
-                List<Object> versions = versions(store);
-                if (now == null || !now.store.equals(store) || !now.versions.equals(versions)) {
-                    OpenStore each = new OpenStore(store, versions);
+
+                if (now == null || !now.store.equals(store)) {
+                    OpenStore each = new OpenStore(store);
                     fresh.add(each);
                     each.open();
                 }
@@ -164,7 +160,6 @@ public final class StoreManager implements AutoCloseable {
     private final class OpenStore {
 
         private final Store store;
-        private final List<Object> versions;
         /** The names under which {@link Delivery} knows this store. */
         private final Set<String> names = ConcurrentHashMap.newKeySet();
         /** Adapters to add in {@link #start}, by name. */
@@ -173,9 +168,8 @@ public final class StoreManager implements AutoCloseable {
         private @Nullable DatacenterDiscovery discovery;
         private boolean stopped;
 
-        OpenStore(Store store, List<Object> versions) {
+        OpenStore(Store store) {
             this.store = store;
-            this.versions = versions;
         }
 
         /**
@@ -186,35 +180,56 @@ public final class StoreManager implements AutoCloseable {
         void open() throws IOException {
             try {
                 if (store instanceof ConsulStore consul) {
-                    open(consul, settings(consul, owner));
+                    open(consul);
                 } else {
-                    ready.put(store.name(), StoreManager.open(store, owner));
+                    ready.put(store.name(), reopening(store.name(), () -> StoreManager.open(store, owner)));
                 }
             } catch (RuntimeException e) {
                 throw new IOException("cannot open store '" + store.name() + "': " + e.getMessage(), e);
             }
         }
 
-        private void open(ConsulStore consul, ConsulSettings settings) {
+        private void open(ConsulStore consul) throws IOException {
+            if (!consul.environment().note().isEmpty()) {
+                LOG.info("Store {} {}", store.name(), consul.environment().note());
+            }
             if (consul.datacenters().equals(ConsulStore.ALL)) {
+                settings(consul, owner); // fails now if a file cannot be used
                 discovery = new DatacenterDiscovery(
                         store.name(),
-                        () -> ConsulStoreAdapter.datacenters(settings),
-                        datacenter -> add(nameIn(datacenter), openIn(settings, datacenter)),
+                        () -> ConsulStoreAdapter.datacenters(settings(consul, owner)),
+                        datacenter -> add(nameIn(datacenter), openIn(consul, datacenter)),
                         this::remove);
             } else if (consul.datacenters().equals(ConsulStore.LOCAL)) {
-                ready.put(store.name(), ConsulStoreAdapter.open(settings));
+                ready.put(
+                        store.name(), reopening(store.name(), () -> ConsulStoreAdapter.open(settings(consul, owner))));
             } else {
-                consul.datacenters().forEach(datacenter -> ready.put(nameIn(datacenter), openIn(settings, datacenter)));
+                for (String datacenter : consul.datacenters()) {
+                    ready.put(nameIn(datacenter), openIn(consul, datacenter));
+                }
             }
+        }
+
+        private StoreAdapter reopening(String name, ReopeningAdapter.Source<StoreAdapter> opener) throws IOException {
+            return new ReopeningAdapter(
+                    name,
+                    store::files,
+                    () -> {
+                        StoreAdapter adapter = opener.read();
+                        store.tlsWarning().ifPresent(LOG::warn);
+                        return adapter;
+                    },
+                    InstantSource.system());
         }
 
         private String nameIn(String datacenter) {
             return store.name() + "@" + datacenter;
         }
 
-        private StoreAdapter openIn(ConsulSettings settings, String datacenter) {
-            return ConsulStoreAdapter.open(settings.in(nameIn(datacenter), datacenter));
+        private StoreAdapter openIn(ConsulStore consul, String datacenter) throws IOException {
+            String name = nameIn(datacenter);
+            return reopening(
+                    name, () -> ConsulStoreAdapter.open(settings(consul, owner).in(name, datacenter)));
         }
 
         /** Closes the adapters of a store that was not started. */
@@ -271,50 +286,9 @@ public final class StoreManager implements AutoCloseable {
         }
     }
 
-    /** Modification times of the files that are only read when the store is opened. */
-    private static List<Object> versions(Store store) throws IOException {
-        List<Object> versions = new ArrayList<>();
-        for (Path file : files(store)) {
-            versions.add(Files.getLastModifiedTime(file));
-        }
-        return versions;
-    }
-
-    private static List<Path> files(Store store) {
-        if (store instanceof ConsulStore consul && consul.tls() != null) {
-            return Stream.of(
-                            consul.tls().ca(),
-                            consul.tls().certificate(),
-                            consul.tls().key())
-                    .filter(Objects::nonNull)
-                    .toList();
-        }
-        if (store instanceof ZooKeeperStore zookeeper && zookeeper.access().tls() != null) {
-            ZooKeeperTlsSettings tls = zookeeper.access().tls();
-            return Stream.of(tls.ca(), tls.certificate(), tls.key())
-                    .filter(Objects::nonNull)
-                    .toList();
-        }
-        if (store instanceof EtcdStore etcd && etcd.tls() != null) {
-            return Stream.of(
-                            etcd.tls().ca(),
-                            etcd.tls().certificate(),
-                            etcd.tls().key())
-                    .filter(Objects::nonNull)
-                    .toList();
-        }
-        return store instanceof KubernetesStore kubernetes
-                ? Stream.ofNullable(kubernetes.kubeconfig()).toList()
-                : List.of();
-    }
-
     private static ConsulSettings settings(ConsulStore store, Owner owner) throws IOException {
         ConsulEnvironment environment = store.environment();
-        if (!environment.note().isEmpty()) {
-            LOG.info("Store {} {}", store.name(), environment.note());
-        }
-        String fixedToken = environment.token();
-        Supplier<String> token = fixedToken == null ? null : () -> fixedToken;
+
         ConsulTls tls =
                 store.tls() == null && !environment.isVerified() ? new ConsulTls(null, null, null, null) : store.tls();
         return new ConsulSettings(
@@ -322,7 +296,9 @@ public final class StoreManager implements AutoCloseable {
                 owner,
                 store.url(),
                 null,
-                store.tokenFile() == null ? token : SecretFile.open(store.tokenFile()),
+                store.tokenFile() == null
+                        ? environment.token()
+                        : SecretFile.open(store.tokenFile()).get(),
                 environment.basicAuth(),
                 tls == null
                         ? null
@@ -348,11 +324,16 @@ public final class StoreManager implements AutoCloseable {
                     etcd.options().timeout()));
         }
         if (store instanceof ZooKeeperStore zookeeper) {
+            ClientTlsFiles tls = zookeeper.access().tls();
+            if (tls != null) {
+                tls.read(InstantSource.system()
+                        .instant()); // the client would find an invalid file only when it connects
+            }
             return ZooKeeperStoreAdapter.open(new ZooKeeperSettings(
                     zookeeper.name(),
                     owner,
                     zookeeper.connect(),
-                    zookeeper.access(),
+                    zookeeper.access().settings(),
                     zookeeper.options().timeout()));
         }
         JdbcStore jdbc = (JdbcStore) store;

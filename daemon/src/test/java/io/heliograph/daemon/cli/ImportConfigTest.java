@@ -330,4 +330,11 @@ class ImportConfigTest {
         Run.of("import-config", directory.resolve("nosuch.json").toString())
                 .expectFailure(ExitCodes.USAGE, "nosuch.json: there is no such file");
     }
+
+    @Test
+    void when_orchestrator_used_https_for_consul_without_a_ca_then_a_note_asks_for_one() throws Exception {
+        assertThat(run("{\"ConsulAddress\": \"127.0.0.1:8501\", \"ConsulScheme\": \"https\"}")
+                        .out())
+                .contains("ConsulAddress: uses https", "tls.ca");
+    }
 }

@@ -18,7 +18,6 @@ import io.heliograph.daemon.config.Configuration.StoreOptions;
 import io.heliograph.daemon.config.Configuration.ZooKeeperStore;
 import io.heliograph.daemon.layout.KeyLayout;
 import io.heliograph.daemon.layout.ServiceTemplate;
-import io.heliograph.kv.zookeeper.ZooKeeperAccessSettings;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -115,13 +114,13 @@ class ConfigurationLoaderTest {
                         new ZooKeeperStore(
                                 "zk",
                                 "srv-a,srv-b:12181,srv-c",
-                                ZooKeeperAccessSettings.OPEN,
+                                new Configuration.ZooKeeperAccess(null, Configuration.AuthScheme.DIGEST, null, null),
                                 Defaults.storeOptions(Duration.ofSeconds(4))),
                         new JdbcStore(
                                 "inventory",
                                 "jdbc:mariadb://127.0.0.1/meta",
                                 "helio",
-                                "pass word",
+                                directory.resolve("secrets/db.password"),
                                 "meta.masters",
                                 new StoreOptions(
                                         Duration.ofMillis(200),
@@ -186,7 +185,7 @@ class ConfigurationLoaderTest {
                         new ZooKeeperStore(
                                 "z",
                                 "zk/chroot",
-                                ZooKeeperAccessSettings.OPEN,
+                                new Configuration.ZooKeeperAccess(null, Configuration.AuthScheme.DIGEST, null, null),
                                 Defaults.storeOptions(Duration.ofSeconds(5))),
                         new JdbcStore(
                                 "j",

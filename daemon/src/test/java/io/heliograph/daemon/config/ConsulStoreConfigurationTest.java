@@ -119,7 +119,7 @@ class ConsulStoreConfigurationTest {
         Configuration read = new ConfigFile(directory)
                 .load(file(""), Map.of("CONSUL_HTTP_ADDR", "https://agent", "CONSUL_HTTP_SSL_VERIFY", "false"));
 
-        assertThat(SecurityWarnings.of(read)).singleElement().asString().startsWith("CONSUL NOT VERIFIED");
+        assertThat(SecurityWarnings.of(read)).singleElement().asString().startsWith("STORE NOT VERIFIED");
     }
 
     @ParameterizedTest

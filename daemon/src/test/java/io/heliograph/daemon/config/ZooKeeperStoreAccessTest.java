@@ -29,7 +29,8 @@ class ZooKeeperStoreAccessTest {
     private ZooKeeperAccessSettings access(String keys) throws ConfigurationException {
         return ((ZooKeeperStore)
                         config.load(ConfigFile.MINIMAL + STORE + keys).stores().get(0))
-                .access();
+                .access()
+                .settings();
     }
 
     private void expect(String keys, String... problems) {

@@ -420,4 +420,75 @@ class DeliveryDriftTest {
 
         assertThat(slow.metrics.results).containsExactly("consul DELIVERED", "consul DELIVERED");
     }
+
+    @Test
+    void when_the_watch_keeps_failing_then_the_status_says_so_and_drift_is_found_by_frequent_scans() {
+        state.put("t/a", "1");
+        worker.step();
+        worker.step();
+        store.setWatchProblem("permission denied");
+        store.changeManually("t/a", "other");
+
+        stepFor(20);
+        assertThat(worker.status().lastError()).contains("the watch keeps failing", "permission denied", "below 't'");
+        assertThat(store.hasManualChanges()).isFalse();
+
+        store.setWatchProblem("");
+        stepFor(6);
+        assertThat(worker.status().lastError()).isEmpty();
+    }
+
+    @Test
+    void when_the_first_master_follows_a_plain_entry_then_it_is_watched_before_the_next_interval() {
+        state.put("t/a", "1");
+        stepFor(20);
+        state.setMaster("a", "db1:3306");
+        stepFor(6);
+
+        store.changeManually("mysql/master/a", "other");
+        store.report("mysql/master/a");
+        stepFor(2);
+
+        assertThat(store.hasManualChanges()).isFalse();
+    }
+
+    @Test
+    void when_foreign_changes_overflow_the_events_then_a_changed_key_is_still_repaired() {
+        state.put("t/a", "1");
+        stepFor(20);
+        for (int i = 0; i < 100_000; i++) {
+            store.report("t/foreign" + i);
+        }
+
+        store.changeManually("t/a", "other");
+        store.report("t/a");
+        stepFor(2);
+
+        assertThat(store.hasManualChanges()).isFalse();
+    }
+
+    private void stepFor(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            clock.advance(Duration.ofSeconds(1));
+            worker.step();
+        }
+    }
+
+    @Test
+    void when_the_scan_after_a_reported_change_fails_then_it_is_repeated_soon() {
+        state.put("t/a", "1");
+        stepFor(20);
+        store.changeManually("t/a", "other");
+        store.report("t/a");
+        store.runDuringRead(() -> {
+            throw new IllegalStateException("invalid response");
+        });
+        stepFor(1);
+        store.runDuringRead(() -> {});
+        assertThat(store.hasManualChanges()).isTrue();
+
+        stepFor(12);
+
+        assertThat(store.hasManualChanges()).isFalse();
+    }
 }

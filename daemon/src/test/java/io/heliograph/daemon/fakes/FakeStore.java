@@ -50,6 +50,7 @@ public final class FakeStore implements StoreAdapter {
     private Runnable duringRead = () -> {};
     private Map<String, String> serviceDrift = new TreeMap<>();
     private String serviceProblem = "";
+    private volatile String watchProblem = "";
 
     /** Sets the results of later writes. */
     public void respondWith(Responder next) {
@@ -159,9 +160,18 @@ public final class FakeStore implements StoreAdapter {
         listener = changed;
     }
 
+    public void setWatchProblem(String problem) {
+        watchProblem = problem;
+    }
+
+    @Override
+    public String watchProblem() {
+        return watchProblem;
+    }
+
     /** Reports a change, if the key is watched. */
     public void report(String key) {
-        if (watched.contains(key.substring(0, key.indexOf('/')))) {
+        if (watched.stream().anyMatch(path -> key.startsWith(path + "/"))) {
             listener.accept(key);
         }
     }

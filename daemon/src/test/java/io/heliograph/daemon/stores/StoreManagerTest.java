@@ -9,7 +9,6 @@ import io.heliograph.daemon.config.Configuration.ConsulStore;
 import io.heliograph.daemon.config.Configuration.JdbcStore;
 import io.heliograph.daemon.config.Configuration.Store;
 import io.heliograph.daemon.config.Configuration.StoreOptions;
-import io.heliograph.daemon.config.Configuration.ZooKeeperStore;
 import io.heliograph.daemon.config.ConsulEnvironment;
 import io.heliograph.daemon.config.Defaults;
 import io.heliograph.daemon.delivery.Delivery;
@@ -20,21 +19,15 @@ import io.heliograph.daemon.layout.ServiceTemplate;
 import io.heliograph.daemon.metrics.Metrics;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.StoreAdapter;
-import io.heliograph.kv.zookeeper.ZooKeeperAccessSettings;
-import io.heliograph.kv.zookeeper.ZooKeeperTlsSettings;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Adds, changes and removes stores in a delivery that is not open. */
 class StoreManagerTest {
@@ -101,21 +94,6 @@ class StoreManagerTest {
         assertThat(delivery.adapter("a")).containsSame(table);
         assertThat(stores.apply(List.of(table("a", OPTIONS)))).containsExactly("store consul removed");
         assertThat(names()).containsExactly("a");
-    }
-
-    @Test
-    void when_only_a_certificate_file_has_changed_then_a_reload_opens_the_store_again(@TempDir Path directory)
-            throws IOException {
-        Path ca = Files.createFile(directory.resolve("ca.pem"));
-        ZooKeeperAccessSettings access =
-                new ZooKeeperAccessSettings(null, false, new ZooKeeperTlsSettings(ca, null, null));
-        List<Store> configured = List.of(new ZooKeeperStore("zookeeper", "localhost:1", access, OPTIONS));
-        stores.apply(configured);
-        assertThat(stores.apply(configured)).isEmpty();
-
-        Files.setLastModifiedTime(ca, FileTime.fromMillis(0));
-
-        assertThat(stores.apply(configured)).containsExactly("store zookeeper changed");
     }
 
     @Test

@@ -30,9 +30,7 @@ class ConsulAccessIT {
     private static final String MANAGEMENT_TOKEN = "8f2b1c60-4d2f-4f0e-9a55-0d6c7f1b3a01";
     private static final String UNKNOWN_TOKEN = "8f2b1c60-4d2f-4f0e-9a55-0d6c7f1b3a02";
 
-    /** The ACL rules that the daemon needs. */
-    private static final String RULES =
-            "key_prefix \"mysql/master\" { policy = \"write\" } key_prefix \"heliograph/\" { policy = \"write\" }";
+    private static final String RULES = ConsulServer.documentedRules();
 
     @TempDir
     private Path directory;
@@ -166,7 +164,7 @@ class ConsulAccessIT {
                 }
                 assertThat(node.store("other-name").path("lastError").asText()).contains("localhost");
                 assertThat(node.store("unknown-ca").path("lastError").asText()).contains("trust anchors");
-                assertThat(node.log()).contains("Store variables uses CONSUL_", "CONSUL NOT VERIFIED");
+                assertThat(node.log()).contains("Store variables uses CONSUL_", "STORE NOT VERIFIED");
                 for (String working : List.of("right", "server-name", "variables")) {
                     awaitDelivered(node, working);
                 }

@@ -366,4 +366,9 @@ public final class ConsulServer extends RealServer {
                     entry.path("ModifyIndex").asLong());
         }
     }
+
+    /** The ACL rules on the page of the Consul store. */
+    public static String documentedRules() {
+        return Documentation.blocks("docs/how-to/stores/consul.md", "hcl").get(0);
+    }
 }

@@ -9,6 +9,7 @@ import io.heliograph.kv.Entry;
 import io.heliograph.kv.MasterService;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
+import io.heliograph.kv.ServiceNames;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.kv.consul.ConsulSettings;
@@ -31,8 +32,7 @@ class ConsulServicesIT {
 
     private static final String MANAGEMENT_TOKEN = "8f2b1c60-4d2f-4f0e-9a55-0d6c7f1b3a01";
     private static final String KEYS = "key_prefix \"\" { policy = \"write\" }";
-    private static final String SERVICES =
-            KEYS + " node \"heliograph-masters\" { policy = \"write\" } service_prefix \"\" { policy = \"write\" }";
+    private static final String SERVICES = ConsulServer.documentedRules();
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final ConsulServer consul = ConsulServer.start(
@@ -56,8 +56,8 @@ class ConsulServicesIT {
     }
 
     private ConsulStoreAdapter open() {
-        return ConsulStoreAdapter.open(new ConsulSettings(
-                "test", new Owner("heliograph", 1, 7), consul.url(), () -> token, Duration.ofSeconds(5)));
+        return ConsulStoreAdapter.open(
+                new ConsulSettings("test", new Owner("heliograph", 1, 7), consul.url(), token, Duration.ofSeconds(5)));
     }
 
     private void setRules(String rules) {
@@ -288,6 +288,23 @@ class ConsulServicesIT {
 
             reloaded.deliver(List.of(renamed(3, "", "consul")));
             assertThat(addresses("db-orders")).isEmpty();
+        }
+    }
+
+    @Test
+    void when_two_aliases_give_one_service_then_the_first_keeps_it_also_after_a_restart() {
+        String first = WriteSets.collidingAliases().get(0);
+        String second = WriteSets.collidingAliases().get(1);
+        String name = ServiceNames.of(ServiceNames.DEFAULT, second);
+        deliver(master(first, 1, "10.0.0.1").withService(new MasterService(name, first, "10.0.0.1", 3306)));
+
+        try (ConsulStoreAdapter restarted = open()) {
+            for (ConsulStoreAdapter adapter : List.of(store, restarted)) {
+                adapter.repair(List.of(
+                        master(second, 2, "10.0.0.2").withService(new MasterService(name, second, "10.0.0.2", 3306))));
+                assertThat(addresses(name)).containsExactly("10.0.0.1:3306");
+                assertThat(adapter.serviceProblem()).contains("belongs to the cluster " + first);
+            }
         }
     }
 }

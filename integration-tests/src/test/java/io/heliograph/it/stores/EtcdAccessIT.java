@@ -5,8 +5,11 @@ import static io.heliograph.it.stores.StoreAdapterContract.LONG_TIMEOUT;
 import static io.heliograph.it.stores.StoreAdapterContract.OWNER;
 import static io.heliograph.it.stores.WriteSets.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.heliograph.daemon.config.Configuration;
+import io.heliograph.it.daemon.HeliographGroup;
+import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.servers.Certificates;
 import io.heliograph.it.servers.EtcdServer;
 import io.heliograph.kv.StoreAdapter;
@@ -14,9 +17,11 @@ import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.etcd.EtcdSettings;
 import io.heliograph.kv.etcd.EtcdStoreAdapter;
 import io.heliograph.testing.FreePorts;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -42,9 +47,7 @@ class EtcdAccessIT {
         certificates = new Certificates();
         etcd = EtcdServer.startWithTls(PORT, certificates.issue("etcd", "127.0.0.1"));
         client = certificates.issue("client", "127.0.0.1");
-        etcd.addUser("helio", "secret", "/heliograph/");
-        etcd.permit("helio", "/mysql/master/");
-        etcd.enableAuthentication();
+        DocumentedEtcdIT.addDocumentedUser(etcd, "secret");
     }
 
     private static StoreAdapter open(String host, String prefix, Path tls) throws Exception {
@@ -121,5 +124,43 @@ class EtcdAccessIT {
             assertThat(deliver(misnamed, "mysql/master/d", 1)).isInstanceOf(StoreResult.Unavailable.class);
         }
         assertThat(etcd.list("/mysql/master/d")).isEmpty();
+    }
+
+    @Test
+    void when_the_certificates_are_replaced_then_a_node_uses_them_without_a_reload() throws Exception {
+        try (Certificates other = new Certificates()) {
+            Path tls = other.issue("client", "127.0.0.1");
+            Map<String, Object> store = Map.of(
+                    "name",
+                    "etcd",
+                    "type",
+                    "etcd",
+                    "endpoints",
+                    List.of("https://127.0.0.1:" + PORT),
+                    "prefix",
+                    "/mysql/renewed/",
+                    "user",
+                    "helio",
+                    "password",
+                    "secret",
+                    "tls",
+                    Map.of("ca", tls + "/ca.pem", "certificate", tls + "/node.pem", "key", tls + "/node.key"));
+            try (HeliographGroup group = HeliographGroup.builder()
+                    .nodes("dc1")
+                    .storeFor("dc1", store)
+                    .start()) {
+                HeliographNode node = group.node("dc1");
+                node.publish("orders", "192.0.2.1:3306").orThrow();
+                await().atMost(LONG_TIMEOUT)
+                        .until(() -> node.store("etcd").path("state").asText(), "down"::equals);
+
+                for (String file : List.of("ca.pem", "node.pem", "node.key")) {
+                    Files.write(tls.resolve(file), Files.readAllBytes(client.resolve(file)));
+                }
+
+                await().atMost(LONG_TIMEOUT).until(() -> etcd.get("/mysql/renewed/mysql/master/orders")
+                        .isPresent());
+            }
+        }
     }
 }

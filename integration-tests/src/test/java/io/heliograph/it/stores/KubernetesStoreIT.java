@@ -209,18 +209,14 @@ class KubernetesStoreIT {
         kubectl("create", "service", "clusterip", "orders-master", "--tcp=80");
         String version = get(SERVICE, "{.metadata.resourceVersion}");
 
-        List<StoreResult> results =
-                store.deliver(List.of(cluster(HEAD, 7), cluster(HEAD + "-eu", 7), cluster(HEAD + "_EU", 7)));
+        List<StoreResult> results = store.deliver(List.of(cluster(HEAD, 7), cluster(HEAD + "-eu", 7)));
 
         assertThat(results.get(0))
                 .isInstanceOf(StoreResult.Unpublishable.class)
                 .asString()
                 .contains("has not created the Service");
         assertThat(results.get(1)).isEqualTo(DELIVERED);
-        assertThat(results.get(2))
-                .isInstanceOf(StoreResult.Unpublishable.class)
-                .asString()
-                .contains("no valid name");
+
         assertThat(get(SERVICE, "{.metadata.resourceVersion}")).isEqualTo(version);
         assertThat(get(SLICE, "{.metadata.name}")).isEmpty();
     }
@@ -265,18 +261,14 @@ class KubernetesStoreIT {
     }
 
     @Test
-    void when_the_token_is_wrong_then_writes_are_rejected_until_the_file_is_corrected() throws IOException {
-        String token = Files.readString(login.resolve("token"));
+    void when_the_token_is_wrong_then_writes_are_rejected() throws IOException {
+
         Files.writeString(login.resolve("token"), "expired");
         StoreAdapter adapter = open(OWNER, LONG_TIMEOUT);
         assertThat(deliver(adapter, cluster(HEAD, 7)))
                 .isInstanceOf(StoreResult.Rejected.class)
                 .asString()
                 .contains("refuses the login");
-
-        Files.writeString(login.resolve("token"), token);
-
-        awaitDelivery(adapter, 7);
     }
 
     @Test
@@ -361,5 +353,83 @@ class KubernetesStoreIT {
 
     private void awaitEndpoints(String expected) {
         await().atMost(RECOVERY).untilAsserted(() -> assertThat(endpoints()).isEqualTo(expected));
+    }
+
+    @Test
+    void when_an_alias_is_no_valid_name_then_a_name_is_derived() {
+        assertThat(store.deliver(List.of(
+                        cluster("mysql/master/user_db", 7),
+                        cluster("mysql/master/user-db", 8),
+                        cluster("mysql/master/2024", 9))))
+                .containsOnly(DELIVERED);
+        assertThat(get("services", "{.items[*].metadata.name}").split(" ", -1))
+                .containsExactlyInAnyOrder("user-db-3183bf0e-master", "user-db-master", "db-2024-6557739a-master");
+    }
+
+    @Test
+    void when_two_aliases_give_one_name_then_the_second_is_unpublishable_and_changes_nothing() {
+        List<String> aliases = WriteSets.collidingAliases();
+        WriteSet second = cluster("mysql/master/" + aliases.get(1), 8);
+        assertThat(deliver(store, cluster("mysql/master/" + aliases.get(0), 7))).isEqualTo(DELIVERED);
+
+        assertThat(deliver(store, second))
+                .isInstanceOf(StoreResult.Unpublishable.class)
+                .asString()
+                .contains("belongs to the cluster " + aliases.get(0));
+        deliver(store, WriteSet.deletion(new Revision(9), second.keys()));
+        assertThat(get("endpointslices", "{.items[*].endpoints[*].addresses[*]}"))
+                .isEqualTo("10.0.0.7");
+    }
+
+    @Test
+    void when_other_tools_add_metadata_to_the_slice_then_it_outlasts_every_write() throws Exception {
+        deliver(store, cluster(HEAD, 7));
+        kubectl(
+                "patch",
+                SLICE,
+                "--type=merge",
+                "--patch=metadata: {labels: {team: a}, annotations: {note: b}, finalizers: [example.org/c]}");
+
+        deliver(store, cluster(HEAD, 8));
+        deliver(store, cluster(HEAD, 9));
+        store.repair(List.of(cluster(HEAD, 9)));
+        open(new Owner("billing"), LONG_TIMEOUT).adopt();
+
+        assertThat(endpoints()).isEqualTo("10.0.0.9 9");
+        assertThat(get(SLICE, "{.metadata.labels.team} {.metadata.annotations.note} {.metadata.finalizers[*]}"))
+                .isEqualTo("a b example.org/c");
+    }
+
+    @Test
+    void when_the_port_of_the_service_is_repaired_then_other_ports_and_its_node_port_stay() {
+        deliver(store, cluster(HEAD, 7));
+        kubectl(
+                "patch",
+                SERVICE,
+                "--type=merge",
+                "--patch=spec: {type: NodePort, ports: [{name: sql, port: 1, nodePort: 30306}, {name: metrics, port: 9104}]}");
+
+        assertThat(store.repair(List.of(cluster(HEAD, 7)))).containsExactly(DELIVERED);
+        assertThat(get(SERVICE, "{.spec.ports[*].port} {.spec.ports[0].nodePort}"))
+                .isEqualTo("3306 9104 30306");
+    }
+
+    @Test
+    void when_a_foreign_slice_has_the_label_of_a_service_then_neither_a_write_nor_an_adoption_changes_it()
+            throws Exception {
+        Path slice = Files.writeString(
+                login.resolve("slice.yaml"),
+                """
+    apiVersion: discovery.k8s.io/v1
+    kind: EndpointSlice
+    metadata: { name: orders-master, labels: { app.kubernetes.io/managed-by: heliograph } }
+    addressType: IPv4
+    endpoints: [{ addresses: [192.0.2.9] }]
+    """);
+        kubectl("create", "--filename=" + slice);
+
+        store.adopt();
+        assertThat(deliver(store, cluster(HEAD, 7))).isInstanceOf(StoreResult.Unpublishable.class);
+        assertThat(endpoints()).isEqualTo("192.0.2.9");
     }
 }

@@ -6,7 +6,10 @@ import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.RealServer;
 import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreResult;
+import java.sql.Connection;
+import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -65,6 +68,21 @@ class MariaDbServerIT extends SqlServerContract {
         } finally {
             admin().run("alter user helio with max_queries_per_hour 0");
             admin().run("flush user_resources");
+        }
+    }
+
+    @Test
+    void when_the_server_turns_empty_strings_into_null_then_the_error_names_that_mode() throws Exception {
+        try (Connection connection = DriverManager.getConnection(admin().url(), admin().user(), admin().password());
+                Statement statement = connection.createStatement()) {
+            statement.execute("set global sql_mode = 'EMPTY_STRING_IS_NULL'");
+            try (StoreAdapter store = open(admin().url())) {
+                assertThat(store.deliver(List.of(WriteSets.cluster("a", 1))).get(0))
+                        .asString()
+                        .contains("sql_mode contains EMPTY_STRING_IS_NULL");
+            } finally {
+                statement.execute("set global sql_mode = default");
+            }
         }
     }
 }

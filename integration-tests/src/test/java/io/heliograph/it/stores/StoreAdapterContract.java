@@ -556,4 +556,23 @@ abstract class StoreAdapterContract {
         }
         assertThat(store.read(Limits.RESERVED)).isEmpty();
     }
+
+    @Test
+    void when_a_master_is_written_repaired_and_deleted_then_foreign_keys_around_it_stay() throws Exception {
+        String head = tree + "/a";
+        deliver(cluster(head, 7));
+        List<String> foreign = List.of(tree, head + "b", head + "/note", head + "/port/note");
+        for (String key : foreign) {
+            writeManually(key, "theirs");
+        }
+
+        assertThat(deliver(cluster(head, 8))).isEqualTo(DELIVERED);
+        assertThat(store.repair(List.of(cluster(head, 8)))).containsExactly(DELIVERED);
+        assertThat(deliver(deletion(head, 9))).isEqualTo(DELIVERED);
+
+        assertThat(store.read(tree))
+                .allMatch(entry -> entry.value().equals("theirs"))
+                .extracting(StoredEntry::key)
+                .containsExactlyInAnyOrderElementsOf(foreign);
+    }
 }

@@ -40,4 +40,9 @@ final class WriteSets {
     static Map<String, StoredEntry> byKey(List<StoredEntry> entries) {
         return entries.stream().collect(Collectors.toMap(StoredEntry::key, Function.identity()));
     }
+
+    /** Two aliases with the same service name: their beginnings and their hashes are equal. */
+    static List<String> collidingAliases() {
+        return List.of("a".repeat(50) + "_21232", "a".repeat(50) + "_40686");
+    }
 }

@@ -1,6 +1,8 @@
 package io.heliograph.kv.consul;
 
+import io.heliograph.kv.ReadBudget;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import okhttp3.Call;
 import okhttp3.MediaType;
 import okhttp3.Response;
@@ -12,9 +14,9 @@ import okio.Okio;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A response body with a size limit. Successful responses above the limit fail with {@link TooLarge}; error responses
- * are truncated. At the limit the call is cancelled: if the body were only closed, OkHttp would keep reading for a
- * tenth of a second to reuse the connection.
+ * A response body with a size limit, which applies after decompression. Successful responses above the limit fail with
+ * {@link TooLarge}; error responses are truncated. At the limit the call is cancelled: if the body were only closed,
+ * OkHttp would keep reading for a tenth of a second to reuse the connection.
  */
 final class BoundedResponseBody extends ResponseBody {
 
@@ -38,16 +40,18 @@ final class BoundedResponseBody extends ResponseBody {
         this.body = body;
         this.truncates = truncates;
         this.source = Okio.buffer(new ForwardingSource(body.source()) {
-            private long remaining = maxBytes;
+            private final ReadBudget budget = new ReadBudget(maxBytes);
 
             @Override
             public long read(Buffer sink, long bytes) throws IOException {
-                if (remaining < 0) {
+                if (budget.isExceeded()) {
                     return -1;
                 }
-                long read = super.read(sink, bytes);
-                remaining -= Math.max(0, read);
-                if (remaining < 0) {
+                Buffer part = new Buffer();
+                long read = super.read(part, bytes);
+                byte[] json = part.readByteArray();
+                sink.write(json);
+                if (!budget.takeJson(ByteBuffer.wrap(json))) {
                     call.cancel();
                     if (!truncates) {
                         throw new TooLarge(maxBytes);

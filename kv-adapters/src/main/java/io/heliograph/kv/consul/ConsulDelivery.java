@@ -1,6 +1,5 @@
 package io.heliograph.kv.consul;
 
-import com.orbitz.consul.model.kv.Value;
 import io.heliograph.kv.Deadline;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Fences;
@@ -9,6 +8,7 @@ import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.WriteCondition;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.kv.consul.ConsulTransaction.PendingWrite;
+import io.heliograph.kv.consul.HeadReader.Found;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -245,8 +245,8 @@ final class ConsulDelivery {
             settle(set, unreadable);
             return Optional.empty();
         }
-        Value head = heads.found().get(set.head());
-        Value tombstone = tombstones.found().get(tombstoneKey);
+        Found head = heads.found().get(set.head());
+        Found tombstone = tombstones.found().get(tombstoneKey);
         Optional<StoreResult> refusal =
                 condition.refusal(set.revision(), Fences.of(revision(head), revision(tombstone)));
         if (refusal.isPresent()) {
@@ -255,13 +255,13 @@ final class ConsulDelivery {
         }
         return Optional.of(PendingWrite.of(
                 set,
-                head == null ? 0 : head.getModifyIndex(),
-                tombstone == null ? 0 : tombstone.getModifyIndex(),
+                head == null ? 0 : head.modifyIndex(),
+                tombstone == null ? 0 : tombstone.modifyIndex(),
                 services.operations(set)));
     }
 
-    private static Revision revision(@Nullable Value value) {
-        return value == null ? Revision.NONE : ConsulStoreAdapter.revisionOf(value);
+    private static Revision revision(@Nullable Found value) {
+        return value == null ? Revision.NONE : value.entry().revision();
     }
 
     private void settle(WriteSet set, StoreResult result) {

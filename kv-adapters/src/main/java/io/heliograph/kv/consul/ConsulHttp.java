@@ -26,7 +26,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ObjLongConsumer;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import okhttp3.Callback;
 import okhttp3.ConnectionSpec;
@@ -385,7 +384,8 @@ final class ConsulHttp implements AutoCloseable {
 
         void received(long index);
 
-        void failed();
+        /** @param cause one line */
+        void failed(String cause);
     }
 
     /**
@@ -394,8 +394,9 @@ final class ConsulHttp implements AutoCloseable {
      * @param path without a trailing slash; empty for all keys
      * @param index last known index; Consul responds immediately if the path's index differs
      * @param wait maximum blocking time; Consul adds up to a sixteenth as jitter
+     * @return cancels the query
      */
-    void awaitChange(String path, long index, Duration wait, KeyIndexes result) {
+    Runnable awaitChange(String path, long index, Duration wait, KeyIndexes result) {
         HttpUrl url = base.newBuilder()
                 .addPathSegments(path.isEmpty() ? "kv/" : "kv/" + path + "/")
                 .addQueryParameter("keys", "")
@@ -409,7 +410,7 @@ final class ConsulHttp implements AutoCloseable {
         call.enqueue(new Callback() {
             @Override
             public void onFailure(okhttp3.Call failed, IOException e) {
-                result.failed();
+                result.failed(ErrorMessages.oneLine(e));
             }
 
             @Override
@@ -421,10 +422,12 @@ final class ConsulHttp implements AutoCloseable {
                         && (response.isSuccessful() || response.code() == NOT_FOUND)) {
                     result.received(Long.parseLong(next));
                 } else {
-                    result.failed();
+                    result.failed("HTTP " + response.code() + (next == null ? " without " + INDEX : "")
+                            + " for a blocking query");
                 }
             }
         });
+        return call::cancel;
     }
 
     /** Cancels calls in progress and rejects new ones. */
@@ -462,9 +465,9 @@ final class ConsulHttp implements AutoCloseable {
                     "Authorization",
                     "Basic " + ByteString.encodeUtf8(settings.basicAuth()).base64());
         }
-        Supplier<String> token = settings.token();
+        String token = settings.token();
         if (token != null) {
-            prepared.header("X-Consul-Token", token.get());
+            prepared.header("X-Consul-Token", token);
         }
         return prepared.build();
     }

@@ -3,9 +3,11 @@ package io.heliograph.kv.consul;
 import static io.heliograph.kv.consul.ConsulTransaction.quoted;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.MasterService;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
+import io.heliograph.kv.ServiceNames;
 import io.heliograph.kv.WriteSet;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,10 +62,13 @@ final class ConsulServices {
     }
 
     private final ConsulHttp http;
-    /** By the configured name of the service. */
+    /** By the alias of the cluster. */
     private final Map<String, Decision> decisions = new ConcurrentHashMap<>();
 
-    /** Services in transactions that Consul rejected. */
+    /** The cluster that each service ID belongs to. Two aliases can have the same hash. */
+    private final Map<String, String> holders = new ConcurrentHashMap<>();
+
+    /** Clusters whose services were in transactions that Consul rejected. */
     private final Set<String> rejected = ConcurrentHashMap.newKeySet();
 
     private volatile @Nullable Catalog catalog;
@@ -80,7 +85,7 @@ final class ConsulServices {
     void decide(Collection<WriteSet> sets) throws ReadFailure {
         List<MasterService> open = sets.stream()
                 .flatMap(set -> set.service().stream())
-                .filter(service -> !isDecided(service.name()))
+                .filter(service -> !isDecided(service.cluster()))
                 .toList();
         if (open.isEmpty()) {
             return;
@@ -96,22 +101,22 @@ final class ConsulServices {
     private void allow(MasterService service, Map<String, String> registered) {
         boolean isRenamed =
                 !registered.getOrDefault(service.id(), service.name()).equals(service.name());
-        decisions.put(service.name(), new Decision("", service.name(), isRenamed, System.nanoTime()));
+        decisions.put(service.cluster(), new Decision("", service.name(), isRenamed, System.nanoTime()));
     }
 
     /** @param registered names of the registered services, by ID */
     private void refuse(MasterService service, String refusal, Map<String, String> registered) {
-        String oldName = rejected.contains(service.name()) ? "" : registered.getOrDefault(service.id(), "");
-        decisions.put(service.name(), new Decision(refusal, oldName, false, System.nanoTime()));
+        String oldName = rejected.contains(service.cluster()) ? "" : registered.getOrDefault(service.id(), "");
+        decisions.put(service.cluster(), new Decision(refusal, oldName, false, System.nanoTime()));
     }
 
-    private boolean isDecided(String name) {
-        Decision decision = decisions.get(name);
+    private boolean isDecided(String cluster) {
+        Decision decision = decisions.get(cluster);
         return decision != null && decision.isValid();
     }
 
-    private boolean isAllowed(String name) {
-        Decision decision = decisions.get(name);
+    private boolean isAllowed(String cluster) {
+        Decision decision = decisions.get(cluster);
         return decision != null && decision.isAllowed();
     }
 
@@ -120,9 +125,11 @@ final class ConsulServices {
      *
      * @param isTaken whether another application has registered a node named {@value #NODE}
      * @param ours names of the services on that node, by ID
+     * @param clusters the clusters that those services were registered for, by ID
      * @param others services that exist only on other catalog nodes
      */
-    private record Catalog(boolean isTaken, Map<String, String> ours, Set<String> others, long nanos) {}
+    private record Catalog(
+            boolean isTaken, Map<String, String> ours, Map<String, String> clusters, Set<String> others, long nanos) {}
 
     /** Reads the whole catalog, which can be large: at most once in ten seconds. */
     private Catalog catalog() throws ReadFailure {
@@ -137,7 +144,12 @@ final class ConsulServices {
                     .forEach(each -> ours.put(
                             each.path("ID").asText(), each.path("Service").asText()));
             ours.values().forEach(services::remove);
-            known = new Catalog(!node.isNull() && !isOurs(node), ours, services, System.nanoTime());
+            Map<String, String> clusters = new HashMap<>();
+            for (JsonNode each : node.path("Services")) {
+                String cluster = each.path("Meta").path("cluster").asText();
+                clusters.put(ServiceNames.of(ServiceNames.DEFAULT, cluster), cluster);
+            }
+            known = new Catalog(!node.isNull() && !isOurs(node), ours, clusters, services, System.nanoTime());
             catalog = known;
         }
         return known;
@@ -148,9 +160,17 @@ final class ConsulServices {
         List<MasterService> free = new ArrayList<>();
         for (MasterService service : open) {
             String name = service.name();
-            if (now.isTaken) {
+            String holder =
+                    holders.computeIfAbsent(service.id(), id -> now.clusters.getOrDefault(id, service.cluster()));
+            if (!holder.equals(service.cluster())) {
+                refuse(
+                        service,
+                        "the service ID '" + service.id() + "' belongs to the cluster " + ErrorMessages.oneLine(holder)
+                                + ": rename " + service.cluster(),
+                        Map.of());
+            } else if (now.isTaken) {
                 refuse(service, "the catalog has a node '" + NODE + "' that another application registered", Map.of());
-            } else if (name.equals(now.ours.get(service.id())) && !rejected.contains(name)) {
+            } else if (name.equals(now.ours.get(service.id())) && !rejected.contains(service.cluster())) {
                 allow(service, now.ours); // already registered, with this token or another member's
             } else if (now.others.contains(name)) {
                 refuse(service, "another application has registered a service '" + name + "'", now.ours);
@@ -184,14 +204,14 @@ final class ConsulServices {
             if (error == null) {
                 allow(service, registered);
             } else {
-                refuse(service, "Consul rejects " + what + ": " + error, registered);
+                refuse(service, "Consul rejects " + what + ": " + ErrorMessages.oneLine(error), registered);
             }
         }
     }
 
     /** Whether the write set's service has a valid decision; true if the write set has no service. */
     boolean isDecided(WriteSet set) {
-        return set.service().isEmpty() || isDecided(set.service().get().name());
+        return set.service().isEmpty() || isDecided(set.service().get().cluster());
     }
 
     /**
@@ -202,10 +222,10 @@ final class ConsulServices {
     boolean forget(WriteSet set) {
         return written(set)
                 .flatMap(unused -> set.service())
-                .map(MasterService::name)
-                .map(name -> {
-                    rejected.add(name);
-                    return decisions.remove(name);
+                .map(MasterService::cluster)
+                .map(cluster -> {
+                    rejected.add(cluster);
+                    return decisions.remove(cluster);
                 })
                 .isPresent();
     }
@@ -220,7 +240,7 @@ final class ConsulServices {
             return List.of(delete(service));
         }
         // without the deletion, blocking queries for the old name do not wake, and keep the old master (Consul 1.8)
-        Decision decision = decisions.get(service.name());
+        Decision decision = decisions.get(service.cluster());
         return decision != null && decision.isRenamed()
                 ? List.of(delete(service), set(service, set.revision()))
                 : List.of(set(service, set.revision()));
@@ -228,7 +248,7 @@ final class ConsulServices {
 
     /** The write set's service under the name that may be written. */
     private Optional<MasterService> written(WriteSet set) {
-        return set.service().flatMap(service -> Optional.ofNullable(decisions.get(service.name()))
+        return set.service().flatMap(service -> Optional.ofNullable(decisions.get(service.cluster()))
                 .map(Decision::name)
                 .filter(name -> !name.isEmpty())
                 .map(service::named));
@@ -263,8 +283,8 @@ final class ConsulServices {
     Map<String, String> findDrift(Collection<WriteSet> delivered) throws ReadFailure {
         delivered.stream()
                 .flatMap(set -> set.service().stream())
-                .map(MasterService::name)
-                .filter(name -> !isAllowed(name))
+                .map(MasterService::cluster)
+                .filter(cluster -> !isAllowed(cluster))
                 .forEach(decisions::remove);
         decide(delivered);
         catalog = null;

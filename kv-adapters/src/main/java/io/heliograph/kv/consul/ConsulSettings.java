@@ -3,7 +3,6 @@ package io.heliograph.kv.consul;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.StoreTls;
 import java.time.Duration;
-import java.util.function.Supplier;
 import okhttp3.HttpUrl;
 import org.jspecify.annotations.Nullable;
 
@@ -14,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param owner the group that writes
  * @param url {@code http} or {@code https} URL of the agent, without user and password
  * @param datacenter the datacenter to read and write through this agent; null for the agent's own
- * @param token supplies the ACL token for every request; null for none
+ * @param token the ACL token; null for none
  * @param basicAuth {@code user:password} for a proxy in front of the agent; null for none
  * @param tls for {@code https}; null for the default CA certificates of the JVM
  * @param timeout limit for one HTTP call, from connecting to the last byte of the response
@@ -24,13 +23,13 @@ public record ConsulSettings(
         Owner owner,
         String url,
         @Nullable String datacenter,
-        @Nullable Supplier<String> token,
+        @Nullable String token,
         @Nullable String basicAuth,
         @Nullable StoreTls tls,
         Duration timeout) {
 
     /** The agent's own datacenter, without TLS settings. */
-    public ConsulSettings(String name, Owner owner, String url, @Nullable Supplier<String> token, Duration timeout) {
+    public ConsulSettings(String name, Owner owner, String url, @Nullable String token, Duration timeout) {
         this(name, owner, url, null, token, null, null, timeout);
     }
 

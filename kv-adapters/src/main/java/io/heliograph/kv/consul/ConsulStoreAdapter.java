@@ -6,6 +6,7 @@ import io.heliograph.kv.Fences;
 import io.heliograph.kv.Limits;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.ReadLimitExceededException;
+import io.heliograph.kv.ResumingWatch;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreException;
@@ -58,7 +59,8 @@ public final class ConsulStoreAdapter implements StoreAdapter {
     private final OwnerKey ownerKey;
     private final WrittenHeadCache cache = new WrittenHeadCache();
     private final ConsulServices services;
-    private final ConsulWatch watch;
+    private final ConsulWatch queries;
+    private final ResumingWatch watch;
     private volatile Owner owner;
 
     private ConsulStoreAdapter(ConsulSettings settings, long maxReadBytes) {
@@ -68,7 +70,8 @@ public final class ConsulStoreAdapter implements StoreAdapter {
         this.owner = settings.owner();
         this.ownerKey = new OwnerKey(http, owner);
         this.services = new ConsulServices(http);
-        this.watch = new ConsulWatch(http);
+        this.queries = new ConsulWatch(http);
+        this.watch = new ResumingWatch(queries::open);
     }
 
     /** Creates an adapter without contacting the agent. */
@@ -104,7 +107,7 @@ public final class ConsulStoreAdapter implements StoreAdapter {
     public List<StoreResult> write(List<WriteSet> batch, WriteCondition condition) {
         Deadline deadline = Deadline.in(settings.timeout().multipliedBy(BATCH_TIMEOUTS));
         Map<String, StoreResult> results =
-                new ConsulDelivery(http, ownerKey, cache, services, watch, condition, deadline).run(batch);
+                new ConsulDelivery(http, ownerKey, cache, services, queries, condition, deadline).run(batch);
         return batch.stream()
                 .map(set -> Objects.requireNonNull(results.get(set.head()), set.head()))
                 .toList();
@@ -132,20 +135,21 @@ public final class ConsulStoreAdapter implements StoreAdapter {
     public List<StoredEntry> readKeys(Collection<String> keys) throws StoreException {
         Deadline deadline = Deadline.in(settings.timeout().multipliedBy(BATCH_TIMEOUTS));
         try {
-            HeadReader reader = HeadReader.read(http, List.copyOf(keys), deadline);
+            HeadReader reader = HeadReader.readValues(http, List.copyOf(keys), deadline);
             Optional<StoreResult> rejected = reader.rejected().values().stream().findFirst();
             if (rejected.isPresent()) {
                 throw new StoreException("store '" + settings.name() + "': cannot read a key: " + rejected.get());
             }
-            return reader.found().values().stream()
-                    .map(ConsulStoreAdapter::entry)
-                    .toList();
+            return reader.found().values().stream().map(HeadReader.Found::entry).toList();
         } catch (ReadFailure e) {
+            if (e.isTooLarge()) {
+                throw new ReadLimitExceededException(settings.name(), "the requested keys", MAX_READ_BYTES);
+            }
             throw unreadable(e);
         }
     }
 
-    private static StoredEntry entry(Value value) {
+    static StoredEntry entry(Value value) {
         return new StoredEntry(
                 value.getKey(), value.getValueAsString(StandardCharsets.UTF_8).orElse(""), revisionOf(value));
     }
@@ -153,6 +157,17 @@ public final class ConsulStoreAdapter implements StoreAdapter {
     @Override
     public void watch(Collection<String> prefixes, Consumer<String> changed) {
         watch.watch(prefixes, changed);
+    }
+
+    @Override
+    public String watchProblem() {
+        return watch.problem();
+    }
+
+    @Override
+    public void ping() throws StoreException {
+        owner();
+        watch.resume();
     }
 
     @Override
@@ -213,8 +228,8 @@ public final class ConsulStoreAdapter implements StoreAdapter {
 
     @Override
     public void close() {
-        watch.stop();
         http.close();
+        watch.close();
     }
 
     static Revision revisionOf(Value value) {

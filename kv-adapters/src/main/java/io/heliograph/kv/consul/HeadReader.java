@@ -2,7 +2,10 @@ package io.heliograph.kv.consul;
 
 import com.orbitz.consul.model.kv.Value;
 import io.heliograph.kv.Deadline;
+import io.heliograph.kv.ReadBudget;
+import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreResult;
+import io.heliograph.kv.StoredEntry;
 import io.heliograph.kv.consul.ConsulHttp.ReadTxnResult;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,21 +21,37 @@ final class HeadReader {
     /** Consul returns no values if any key of a transaction is missing; this limits the retries with the rest. */
     private static final int MAX_ROUNDS = 3;
 
+    /** An existing key. */
+    record Found(StoredEntry entry, long modifyIndex) {}
+
     private final ConsulHttp http;
+    private final boolean keepsValues;
+    private final ReadBudget budget = new ReadBudget();
     private final Deadline deadline;
-    private final Map<String, Value> found = new HashMap<>();
+    private final Map<String, Found> found = new HashMap<>();
     private final Map<String, StoreResult> rejected = new HashMap<>();
 
-    private HeadReader(ConsulHttp http, Deadline deadline) {
+    private HeadReader(ConsulHttp http, boolean keepsValues, Deadline deadline) {
+        this.keepsValues = keepsValues;
         this.http = http;
         this.deadline = deadline;
     }
 
     /**
+     * Reads the keys without their values, so that large values do not block the write that replaces them.
+     *
      * @throws ReadFailure when the agent does not respond; keys that it refuses to return are in {@link #rejected}
      */
     static HeadReader read(ConsulHttp http, List<String> keys, Deadline deadline) throws ReadFailure {
-        HeadReader reader = new HeadReader(http, deadline);
+        return readAll(new HeadReader(http, false, deadline), keys);
+    }
+
+    /** Also keeps the values, and fails if they exceed a {@link ReadBudget}. */
+    static HeadReader readValues(ConsulHttp http, List<String> keys, Deadline deadline) throws ReadFailure {
+        return readAll(new HeadReader(http, true, deadline), keys);
+    }
+
+    private static HeadReader readAll(HeadReader reader, List<String> keys) throws ReadFailure {
         for (int from = 0; from < keys.size(); from += ConsulTransaction.MAX_OPERATIONS) {
             List<String> part = keys.subList(from, Math.min(keys.size(), from + ConsulTransaction.MAX_OPERATIONS));
             reader.readOneByOne(part.size() == 1 ? part : reader.readTogether(part));
@@ -41,7 +60,7 @@ final class HeadReader {
     }
 
     /** The existing keys. */
-    Map<String, Value> found() {
+    Map<String, Found> found() {
         return found;
     }
 
@@ -65,7 +84,7 @@ final class HeadReader {
                 }
                 throw e;
             }
-            result.values().forEach(value -> found.put(value.getKey(), value));
+            keep(result.values());
             List<String> next = new ArrayList<>();
             for (int i = 0; i < remaining.size(); i++) {
                 if (result.failed().contains(i)) {
@@ -84,13 +103,25 @@ final class HeadReader {
         for (String key : keys) {
             checkTime();
             try {
-                http.read(key, false).forEach(value -> found.put(key, value));
+                keep(http.read(key, false));
             } catch (ReadFailure e) {
                 if (!e.isRejection()) {
                     throw e;
                 }
                 rejected.put(key, e.result());
             }
+        }
+    }
+
+    private void keep(List<Value> values) throws ReadFailure {
+        for (Value value : values) {
+            StoredEntry entry = keepsValues
+                    ? ConsulStoreAdapter.entry(value)
+                    : new StoredEntry(value.getKey(), "", ConsulStoreAdapter.revisionOf(value));
+            if (!budget.take(entry)) {
+                throw ReadFailure.of(new BoundedResponseBody.TooLarge(StoreAdapter.MAX_READ_BYTES));
+            }
+            found.put(entry.key(), new Found(entry, value.getModifyIndex()));
         }
     }
 

@@ -44,7 +44,7 @@ final class EtcdFailure extends Exception {
             return Kind.STALE_TOKEN;
         } else if (description.contains("authentication failed")) {
             return Kind.LOGIN;
-        } else if (description.startsWith("gRPC message exceeds maximum size")) {
+        } else if (description.contains("gRPC message exceeds maximum size")) {
             return Kind.RESPONSE_TOO_LARGE;
         }
         boolean isRefused = code == Status.Code.INVALID_ARGUMENT

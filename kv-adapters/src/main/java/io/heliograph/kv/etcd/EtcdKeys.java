@@ -6,6 +6,8 @@ import io.etcd.jetcd.api.KeyValue;
 import io.etcd.jetcd.api.PutRequest;
 import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.RequestOp;
+import io.heliograph.kv.ReadBudget;
+import io.heliograph.kv.StoreAdapter;
 
 /**
  * Converts Heliograph's keys to etcd's, and builds the operations on them.
@@ -17,8 +19,8 @@ record EtcdKeys(String prefix) {
     /** As the start of a range, the lowest key; as its end, no limit. */
     private static final ByteString UNBOUNDED = ByteString.copyFrom(new byte[1]);
 
-    /** Protects etcd, which assembles a whole response in memory before the client can refuse it. */
-    private static final long MAX_KEYS_IN_RANGE = 500_000;
+    /** A short key needs far more memory than its bytes in the response. */
+    private static final long MAX_KEYS_IN_RANGE = StoreAdapter.MAX_READ_BYTES / ReadBudget.ENTRY_BYTES;
 
     ByteString of(String key) {
         return ByteString.copyFromUtf8(prefix + key);

@@ -8,6 +8,7 @@ import io.heliograph.kv.Deadline;
 import io.heliograph.kv.Fences;
 import io.heliograph.kv.Limits;
 import io.heliograph.kv.Owner;
+import io.heliograph.kv.ReadBudget;
 import io.heliograph.kv.ReadLimitExceededException;
 import io.heliograph.kv.ResumingWatch;
 import io.heliograph.kv.Revision;
@@ -101,26 +102,32 @@ public final class EtcdStoreAdapter implements StoreAdapter {
         List<StoredEntry> entries = new ArrayList<>();
         List<String> together = new ArrayList<>();
         Set<String> reads = new LinkedHashSet<>();
+        ReadBudget budget = new ReadBudget();
         for (String key : wanted) {
             if (reads.size() + withFences(key).count() > MAX_OPERATIONS) {
-                entries.addAll(readTogether(together, reads));
+                entries.addAll(readTogether(together, reads, budget));
                 together.clear();
                 reads.clear();
             }
             together.add(key);
             withFences(key).forEach(reads::add);
         }
-        entries.addAll(readTogether(together, reads));
+        entries.addAll(readTogether(together, reads, budget));
         return entries;
     }
 
-    private List<StoredEntry> readTogether(List<String> wanted, Set<String> reads) throws StoreException {
+    private List<StoredEntry> readTogether(List<String> wanted, Set<String> reads, ReadBudget budget)
+            throws StoreException {
         if (wanted.isEmpty()) {
             return List.of();
         }
         Map<String, String> found =
                 request("the requested keys", reads.stream().map(keys::get).toList());
-        return entries(wanted.stream().filter(found::containsKey), found);
+        List<StoredEntry> entries = entries(wanted.stream().filter(found::containsKey), found);
+        if (!entries.stream().allMatch(budget::take)) {
+            throw new ReadLimitExceededException(settings.name(), "the requested keys", MAX_READ_BYTES);
+        }
+        return entries;
     }
 
     /** A key, and the fences that can have its revision. */
@@ -143,12 +150,17 @@ public final class EtcdStoreAdapter implements StoreAdapter {
         watch.watch(prefixes, changed);
     }
 
-    private Optional<ResumingWatch.Stream> openWatch(Collection<String> prefixes, Consumer<String> changed) {
+    private ResumingWatch.Stream openWatch(Collection<String> prefixes, Consumer<String> changed) {
         try {
-            return Optional.of(new EtcdWatch(connection.channel(), keys, prefixes, changed));
+            return new EtcdWatch(connection.channel(), keys, prefixes, changed, Deadline.in(settings.timeout()));
         } catch (EtcdFailure e) {
-            return Optional.empty();
+            return ResumingWatch.failed(e);
         }
+    }
+
+    @Override
+    public String watchProblem() {
+        return watch.problem();
     }
 
     @Override
@@ -207,7 +219,7 @@ public final class EtcdStoreAdapter implements StoreAdapter {
 
     @Override
     public void close() {
-        watch.close();
         connection.close();
+        watch.close();
     }
 }

@@ -7,9 +7,15 @@ import io.etcd.jetcd.api.WatchResponse;
 import io.grpc.Channel;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.heliograph.kv.Deadline;
+import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.Limits;
 import io.heliograph.kv.ResumingWatch;
 import java.util.Collection;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** One stream of etcd's watch API. */
@@ -18,32 +24,57 @@ final class EtcdWatch implements ResumingWatch.Stream, StreamObserver<WatchRespo
     private final EtcdKeys keys;
     private final Consumer<String> changed;
     private final ClientCallStreamObserver<WatchRequest> requests;
-    private volatile boolean hasEnded;
-    private volatile boolean isDenied;
 
-    /** Does not block. */
-    EtcdWatch(Channel channel, EtcdKeys keys, Collection<String> paths, Consumer<String> changed) {
+    private final CompletableFuture<String> failure = new CompletableFuture<>();
+
+    /** Gets a permit for each response to a request for a watch, and when the stream ends. */
+    private final Semaphore responses = new Semaphore(0);
+
+    /** Waits until etcd has accepted each path or refused one, at most until the deadline. */
+    EtcdWatch(Channel channel, EtcdKeys keys, Collection<String> paths, Consumer<String> changed, Deadline deadline) {
         this.keys = keys;
         this.changed = changed;
         this.requests = (ClientCallStreamObserver<WatchRequest>)
                 WatchGrpc.newStub(channel).watch(this);
         for (String path : paths) {
-            add(WatchCreateRequest.newBuilder().setKey(keys.firstBelow(path)).setRangeEnd(keys.endBelow(path)));
-            if (!path.isEmpty()) {
-                add(WatchCreateRequest.newBuilder().setKey(keys.of(path)));
+            if (!failure.isDone()) {
+                add(path, deadline);
             }
         }
     }
 
-    private void add(WatchCreateRequest.Builder watch) {
-        requests.onNext(WatchRequest.newBuilder().setCreateRequest(watch).build());
+    private void add(String path, Deadline deadline) {
+        requests.onNext(WatchRequest.newBuilder()
+                .setCreateRequest(WatchCreateRequest.newBuilder()
+                        .setKey(keys.firstBelow(path))
+                        .setRangeEnd(keys.endBelow(path)))
+                .build());
+        try {
+            if (!responses.tryAcquire(deadline.remainingNanos(), TimeUnit.NANOSECONDS)) {
+                fail("no response within the timeout");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            fail("interrupted");
+        }
+    }
+
+    private void fail(String cause) {
+        failure.complete(ErrorMessages.oneLine(cause));
+        responses.release();
+    }
+
+    @Override
+    public Optional<String> failure() {
+        return failure.isDone() ? Optional.of(failure.join()) : Optional.empty();
     }
 
     @Override
     public void onNext(WatchResponse response) {
         if (response.getCanceled()) {
-            isDenied = response.getCancelReason().contains("permission denied");
-            hasEnded = true;
+            fail("etcd has cancelled it: " + response.getCancelReason());
+        } else if (response.getCreated()) {
+            responses.release();
         }
         response.getEventsList().stream()
                 .map(event -> keys.keyOf(event.getKv()))
@@ -52,23 +83,13 @@ final class EtcdWatch implements ResumingWatch.Stream, StreamObserver<WatchRespo
     }
 
     @Override
-    public void onError(Throwable failure) {
-        hasEnded = true;
+    public void onError(Throwable cause) {
+        fail(ErrorMessages.oneLine(cause));
     }
 
     @Override
     public void onCompleted() {
-        hasEnded = true;
-    }
-
-    @Override
-    public boolean hasEnded() {
-        return hasEnded;
-    }
-
-    @Override
-    public boolean isDenied() {
-        return isDenied;
+        fail("etcd has ended it");
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.heliograph.kv.jdbc;
 
+import io.heliograph.kv.Limits;
+import io.heliograph.kv.StoreAdapter;
 import io.heliograph.net.DirectSocketFactory;
 import java.time.Duration;
 import java.util.Arrays;
@@ -61,6 +63,10 @@ enum Dialect {
                     "false",
                     "useBulkStmtsForInserts",
                     "false",
+                    "allowLocalInfile",
+                    "false",
+                    "maxAllowedPacket",
+                    Integer.toString(4 * Limits.MAX_VALUE_BYTES),
                     "socketFactory",
                     DirectSocketFactory.class.getName());
         }
@@ -137,13 +143,22 @@ enum Dialect {
         Map<String, String> driverProperties(Duration timeout) {
             String seconds = Long.toString(wholeSeconds(timeout));
             return Map.of(
-                    "connectTimeout", seconds,
-                    "loginTimeout", seconds,
-                    "socketTimeout", seconds,
-                    "cancelSignalTimeout", seconds,
-                    "tcpKeepAlive", "true",
-                    "prepareThreshold", "0",
-                    "socketFactory", DirectSocketFactory.class.getName());
+                    "connectTimeout",
+                    seconds,
+                    "loginTimeout",
+                    seconds,
+                    "socketTimeout",
+                    seconds,
+                    "cancelSignalTimeout",
+                    seconds,
+                    "tcpKeepAlive",
+                    "true",
+                    "prepareThreshold",
+                    "0",
+                    "maxResultBuffer",
+                    Long.toString(2 * StoreAdapter.MAX_READ_BYTES),
+                    "socketFactory",
+                    DirectSocketFactory.class.getName());
         }
 
         /**

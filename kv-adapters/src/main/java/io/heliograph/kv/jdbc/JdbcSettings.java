@@ -4,8 +4,11 @@ import io.heliograph.kv.Owner;
 import java.io.File;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +41,15 @@ public record JdbcSettings(
 
     private static final Pattern PASSWORD_IN_URL = Pattern.compile("(?i)(password|pwd)=[^&;\\s]*");
 
+    private static final Pattern FILE_OPTION = Pattern.compile(
+            "(?i)[?&](?:serverSslCert|keyStore|trustStore|sslrootcert|sslcert|sslkey)=(?:file:)?([^&\\x00]+)");
+
+    /** Sources: "Using TLS/SSL with MariaDB Connector/J", and "Using SSL" of pgJDBC. */
+    private static final Pattern UNVERIFIED_TLS =
+            Pattern.compile("(?i)(?<=[?&])(sslMode=(trust|allow|prefer|required?|verify[-_]ca)"
+                    + "|(trustServerCertificate|disableSslHostnameVerification)(=(true|1)?)?"
+                    + "|sslfactory=[\\w.]*NonValidatingFactory)(?=&|$)");
+
     private static final Pattern IN_MEMORY =
             Pattern.compile("jdbc:sqlite:((file:)?(:memory:)?(\\?.*)?|.*[?&]mode=memory.*)");
 
@@ -69,6 +81,23 @@ public record JdbcSettings(
                     "store '" + name
                             + "': MariaDB's driver ignores requireSSL in the url, and would connect without TLS; use sslMode=verify-full");
         }
+    }
+
+    /** The certificates, keys and key stores that a JDBC URL names. They need not exist. */
+    public static List<Path> filesOf(String url) {
+        return FILE_OPTION
+                .matcher(url)
+                .results()
+                .map(option -> Path.of(option.group(1)))
+                .toList();
+    }
+
+    /**
+     * The option, such as {@code sslMode=trust}, with which a JDBC URL skips the check of the server's certificate or
+     * name.
+     */
+    public static Optional<String> unverifiedTlsOf(String url) {
+        return UNVERIFIED_TLS.matcher(url).results().map(MatchResult::group).findFirst();
     }
 
     /** The decoded value of an option in the URL. */

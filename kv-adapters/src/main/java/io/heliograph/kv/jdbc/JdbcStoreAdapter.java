@@ -120,8 +120,7 @@ public final class JdbcStoreAdapter implements StoreAdapter {
 
     @Override
     public List<StoredEntry> read(String prefix) throws StoreException {
-        List<StoredEntry> found = query(
-                        "reading " + settings.table(), connection -> table.read(connection, prefix, MAX_READ_BYTES))
+        List<StoredEntry> found = query("reading " + settings.table(), connection -> table.read(connection, prefix))
                 .orElseThrow(() -> new ReadLimitExceededException(
                         settings.name(), "the keys below '" + prefix + "'", MAX_READ_BYTES));
         return found.stream().sorted(Comparator.comparing(StoredEntry::key)).toList();
@@ -129,7 +128,9 @@ public final class JdbcStoreAdapter implements StoreAdapter {
 
     @Override
     public List<StoredEntry> readKeys(Collection<String> keys) throws StoreException {
-        return query("reading " + settings.table(), connection -> table.readKeys(connection, List.copyOf(keys)));
+        return query("reading " + settings.table(), connection -> table.readKeys(connection, List.copyOf(keys)))
+                .orElseThrow(
+                        () -> new ReadLimitExceededException(settings.name(), "the requested keys", MAX_READ_BYTES));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.heliograph.kv.jdbc;
 import io.heliograph.kv.Fences;
 import io.heliograph.kv.Limits;
 import io.heliograph.kv.Owner;
+import io.heliograph.kv.ReadBudget;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoredEntry;
 import java.sql.Connection;
@@ -24,14 +25,14 @@ final class KvTable {
     /** Rows that are in memory at the same time. */
     private static final int FETCH_ROWS = 32;
 
-    /**
-     * Limits the length of values from other applications, which can be very long. One character more than Heliograph's
-     * longest value, so that a shortened value never equals one of Heliograph's.
-     */
-    private static final String VALUE = "substr(store_value, 1, " + (Limits.MAX_VALUE_BYTES + 1) + ")";
+    private static final String IS_TOO_LONG = "octet_length(store_value) > " + Limits.MAX_VALUE_BYTES;
 
-    /** Approximate memory for a row in addition to its text. */
-    private static final int ROW_BYTES = 128;
+    /** The server shortens the keys and values of other applications, which can be very long. */
+    private static final String COLUMNS = "substr(store_key, 1, 600), case when " + IS_TOO_LONG
+            + " then substr(store_value, 1, 100) else store_value end, revision, " + IS_TOO_LONG;
+
+    /** Ends a shortened value. None of Heliograph's values contains U+0000, so none is mistaken for a shortened one. */
+    private static final String SHORTENED = "…\0";
 
     private static final String HAS_NO_REVISION =
             "(revision is null or revision <= 0 or revision > " + Revision.MAX_VALUE + ")";
@@ -57,7 +58,7 @@ final class KvTable {
         selectRevisions = "select store_key, revision from " + table + " where store_key in ";
         selectHighest = "select max(revision) from " + table + " where store_key like '" + Fences.TOMBSTONES
                 + "%' and revision <= " + Revision.MAX_VALUE;
-        selectAll = "select store_key, " + VALUE + ", revision from " + table;
+        selectAll = "select " + COLUMNS + " from " + table;
         selectBelow = selectAll + " where store_key = ? or store_key like ? escape '!'";
     }
 
@@ -65,10 +66,10 @@ final class KvTable {
      * Reads {@code prefix} and all keys below it, in no particular order. Within a transaction, the driver fetches a
      * few rows at a time.
      *
-     * @return empty if the result is larger than about {@code maxBytes}
+     * @return empty if the result exceeds a {@link ReadBudget}
      */
-    Optional<List<StoredEntry>> read(Connection connection, String prefix, long maxBytes) throws SQLException {
-        long bytes = 0;
+    Optional<List<StoredEntry>> read(Connection connection, String prefix) throws SQLException {
+        ReadBudget budget = new ReadBudget();
         try (PreparedStatement statement = connection.prepareStatement(prefix.isEmpty() ? selectAll : selectBelow)) {
             if (!prefix.isEmpty()) {
                 statement.setString(1, prefix);
@@ -80,8 +81,7 @@ final class KvTable {
                 while (rows.next()) {
                     StoredEntry entry = entry(rows);
                     String key = entry.key();
-                    bytes += ROW_BYTES + key.length() + entry.value().length();
-                    if (bytes > maxBytes) {
+                    if (!budget.take(entry)) {
                         return Optional.empty();
                     }
                     // SQLite's "like" ignores case
@@ -96,18 +96,27 @@ final class KvTable {
     }
 
     private static StoredEntry entry(ResultSet row) throws SQLException {
-        String value = row.getString(2);
+        String value = row.getBoolean(4) ? row.getString(2) + SHORTENED : row.getString(2);
         return new StoredEntry(row.getString(1), value == null ? "" : value, revision(row.getLong(3)));
     }
 
-    /** Reads the existing rows of {@code keys}. */
-    List<StoredEntry> readKeys(Connection connection, List<String> keys) throws SQLException {
+    /** Reads the existing rows of {@code keys}; empty if they exceed a {@link ReadBudget}. */
+    Optional<List<StoredEntry>> readKeys(Connection connection, List<String> keys) throws SQLException {
+        ReadBudget budget = new ReadBudget();
         List<StoredEntry> found = new ArrayList<>();
         for (int from = 0; from < keys.size(); from += FETCH_ROWS) {
             List<String> part = keys.subList(from, Math.min(keys.size(), from + FETCH_ROWS));
-            select(connection, selectAll + " where store_key in ", part, row -> found.add(entry(row)));
+            select(connection, selectAll + " where store_key in ", part, row -> {
+                StoredEntry entry = entry(row);
+                if (budget.take(entry)) {
+                    found.add(entry);
+                }
+            });
+            if (budget.isExceeded()) {
+                return Optional.empty();
+            }
         }
-        return found;
+        return Optional.of(found);
     }
 
     /** Reads the revisions of the existing rows of {@code keys}, by key. */

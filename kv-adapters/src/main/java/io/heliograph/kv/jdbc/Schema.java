@@ -20,6 +20,8 @@ final class Schema {
         }
     }
 
+    private static final String ORCHESTRATOR_COLUMNS = "store_key, store_value, last_updated";
+
     private final JdbcSettings settings;
     private final Dialect dialect;
     private final String table;
@@ -43,7 +45,10 @@ final class Schema {
         if (check(connection) != null) {
             SQLException createFailure = execute(connection, dialect.createTable(table));
             if (check(connection) != null) {
-                SQLException upgradeFailure = execute(connection, dialect.upgradeTable(table));
+                // a table without orchestrator's columns belongs to another application
+                boolean isOrchestratorTable = select(connection, ORCHESTRATOR_COLUMNS) == null;
+                SQLException upgradeFailure =
+                        isOrchestratorTable ? execute(connection, dialect.upgradeTable(table)) : null;
                 SQLException problem = check(connection);
                 if (problem != null) {
                     throw failure(problem, createFailure != null ? createFailure : upgradeFailure);
@@ -86,14 +91,17 @@ final class Schema {
      * Returns the error if the table or a column is missing or not accessible, otherwise null. Throws transient errors.
      */
     private @Nullable SQLException check(Connection connection) throws SQLException {
-        SQLException failure = execute(
-                connection, "select store_key, store_value, last_updated, revision from " + table + " where 1 = 0");
+        SQLException failure = select(connection, ORCHESTRATOR_COLUMNS + ", revision");
         if (failure != null
                 && !SqlFailure.isMissing(failure)
                 && SqlFailure.kindOf(failure) != SqlFailure.Kind.REJECTED) {
             throw failure;
         }
         return failure;
+    }
+
+    private @Nullable SQLException select(Connection connection, String columns) {
+        return execute(connection, "select " + columns + " from " + table + " where 1 = 0");
     }
 
     /** Returns the failure instead of throwing it, because another node may have executed the same statement. */

@@ -86,6 +86,18 @@ final class SqlFailure {
         return hasCode(failure, SQLITE_DAMAGED);
     }
 
+    /**
+     * The driver's first statement builds this variable from an empty string, before Heliograph can set its own mode.
+     */
+    private static boolean isEmptyStringNull(SQLException failure) {
+        for (Throwable cause : failure) {
+            if (String.valueOf(cause.getMessage()).matches(".*'session_track_system_variables'.*'NULL'.*")) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Whether the table or one of its columns does not exist. */
     static boolean isMissing(SQLException failure) {
         return MISSING.contains(stateOf(failure))
@@ -117,6 +129,9 @@ final class SqlFailure {
      * statistics.
      */
     static String describe(SQLException failure) {
+        if (isEmptyStringNull(failure)) {
+            return "MariaDB's driver cannot connect while the server's global sql_mode contains EMPTY_STRING_IS_NULL; remove that mode, or use another server";
+        }
         if (failure instanceof BatchUpdateException batch && batch.getNextException() != null) {
             return line(batch.getNextException());
         }

@@ -1,46 +1,77 @@
 package io.heliograph.kv.kubernetes;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.HasMetadata;
-import io.fabric8.kubernetes.api.model.KubernetesResourceList;
-import io.fabric8.kubernetes.api.model.ListOptions;
+import io.fabric8.kubernetes.api.model.ListMeta;
 import io.fabric8.kubernetes.client.Config;
 import io.fabric8.kubernetes.client.KubernetesClient;
 import io.fabric8.kubernetes.client.KubernetesClientBuilder;
 import io.fabric8.kubernetes.client.KubernetesClientException;
-import io.fabric8.kubernetes.client.Watch;
-import io.fabric8.kubernetes.client.Watcher;
-import io.fabric8.kubernetes.client.dsl.NonNamespaceOperation;
-import io.fabric8.kubernetes.client.dsl.Resource;
+import io.fabric8.kubernetes.client.http.AsyncBody;
+import io.fabric8.kubernetes.client.http.HttpClient;
+import io.fabric8.kubernetes.client.http.HttpRequest;
+import io.fabric8.kubernetes.client.http.HttpResponse;
+import io.heliograph.kv.Deadline;
 import io.heliograph.kv.ErrorMessages;
+import io.heliograph.kv.ReadBudget;
 import io.heliograph.kv.SecretFile;
-import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreResult;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.HttpURLConnection;
+import java.net.URLEncoder;
 import java.net.http.HttpConnectTimeoutException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Supplier;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import javax.net.ssl.SSLHandshakeException;
+import okio.Buffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests to the API server, within one namespace. The client's own retries and back-offs are turned off.
+ * The requests to the API server, within one namespace. The client's own retries and back-offs are turned off. Its
+ * typed API buffers responses and events of any size, so this class uses only its HTTP client, its logins and its
+ * model.
  *
  * <p>Threads: any.
  */
 final class KubernetesApi implements AutoCloseable {
 
-    private static final long PAGE = 500;
+    /** The API server assembles a whole page before the client can refuse it. */
+    private static final long PAGE = 100;
 
-    /** An object takes about this much heap while it is read. */
-    private static final int OBJECT_BYTES = 1_024;
+    /**
+     * A list that was too large is not requested again for this long, because the retries of writes would repeat it
+     * every second.
+     */
+    private static final Duration TOO_LARGE_PAUSE = Duration.ofSeconds(10);
 
     private static final int TOO_MANY_REQUESTS = 429;
+
+    /** Limit for one object or event. The API server stores at most 1.5 MiB for an object. */
+    static final int MAX_OBJECT_BYTES = 2 << 20;
+
+    static final ObjectMapper JSON = new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+
+    /** A part of a list. */
+    record Page<T>(ListMeta metadata, List<T> items) {}
 
     /** A request that has failed, and the result for the write set that needed it. */
     static final class Failure extends Exception {
@@ -64,6 +95,11 @@ final class KubernetesApi implements AutoCloseable {
             return status == HttpURLConnection.HTTP_CONFLICT;
         }
 
+        /** Whether the responses have exceeded their {@link ReadBudget}. */
+        boolean isTooLarge() {
+            return status == HttpURLConnection.HTTP_ENTITY_TOO_LARGE;
+        }
+
         StoreResult result() {
             return result;
         }
@@ -71,6 +107,7 @@ final class KubernetesApi implements AutoCloseable {
 
     private final KubernetesSettings settings;
     private final Config config;
+    private final Map<Class<?>, Deadline> tooLargeUntil = new ConcurrentHashMap<>();
     private @Nullable KubernetesClient client;
     private boolean isClosed;
 
@@ -82,14 +119,14 @@ final class KubernetesApi implements AutoCloseable {
         config.setConnectionTimeout(millis);
         config.setRequestTimeout(millis);
         config.setRequestRetryBackoffLimit(0);
-        config.setWatchReconnectLimit(0);
+
         config.setUserAgent("heliograph");
         // after a failed login, the API server sends GOAWAY, and Java 17 then drops the response that says why
         config.setHttp2Disable(true);
     }
 
     /** Ignores {@code KUBECONFIG} and {@code ~/.kube/config}, which could name another Kubernetes cluster. */
-    private static Config configOf(KubernetesSettings.Login login) throws IOException {
+    static Config configOf(KubernetesSettings.Login login) throws IOException {
         if (login instanceof KubernetesSettings.Kubeconfig kubeconfig) {
             return configOf(kubeconfig.file(), kubeconfig.context());
         }
@@ -102,7 +139,8 @@ final class KubernetesApi implements AutoCloseable {
         Config config = Config.empty();
         config.setMasterUrl(account.url());
         config.setCaCertFile(account.directory().resolve("ca.crt").toString());
-        config.setOauthTokenProvider(SecretFile.open(account.directory().resolve("token"))::get);
+        config.setOauthToken(
+                SecretFile.open(account.directory().resolve("token")).get());
         return config;
     }
 
@@ -126,106 +164,239 @@ final class KubernetesApi implements AutoCloseable {
 
     /** Empty if there is no such object. */
     <T extends HasMetadata> Optional<T> get(Class<T> type, String name) throws Failure {
-        var objects = objects(type);
-        return Optional.ofNullable(request(false, () -> objects.withName(name).get()));
+        try {
+            return Optional.of(
+                    send(request(type, "/" + name), JSON.constructType(type), new ReadBudget(MAX_OBJECT_BYTES)));
+        } catch (Failure e) {
+            if (e.status == HttpURLConnection.HTTP_NOT_FOUND) {
+                return Optional.empty();
+            }
+            throw e;
+        }
     }
 
     /** Creates an object that has no {@code resourceVersion}, and otherwise replaces exactly that version. */
     <T extends HasMetadata> T save(Class<T> type, T object) throws Failure {
-        Resource<T> resource = objects(type).resource(object);
-        if (object.getMetadata().getResourceVersion() == null) {
-            return request(true, resource::create);
-        }
+        boolean isNew = object.getMetadata().getResourceVersion() == null;
+        HttpRequest.Builder request = request(
+                        type, isNew ? "" : "/" + object.getMetadata().getName())
+                .method(
+                        isNew ? "POST" : "PUT",
+                        "application/json",
+                        JSON.valueToTree(object).toString());
         try {
-            return request(true, resource::update);
+            return send(request, JSON.constructType(type), new ReadBudget(MAX_OBJECT_BYTES));
         } catch (Failure e) {
-            throw e.status == HttpURLConnection.HTTP_NOT_FOUND
+            throw !isNew && e.status == HttpURLConnection.HTTP_NOT_FOUND
                     ? new Failure(HttpURLConnection.HTTP_CONFLICT, String.valueOf(e.getMessage()), e.result)
                     : e;
         }
     }
 
-    /** All objects with Heliograph's label, at one moment. */
-    <T extends HasMetadata> List<T> list(Class<T> type) throws Failure {
-        List<T> all = new ArrayList<>();
-        String next = null;
-        do {
-            KubernetesResourceList<T> page = page(type, PAGE, next);
-            all.addAll(page.getItems());
-            next = page.getMetadata().getContinue();
-            if (all.size() > StoreAdapter.MAX_READ_BYTES / OBJECT_BYTES) {
-                throw Failure.unavailable("the namespace has too many objects for this node's heap");
+    /**
+     * Lists the objects with Heliograph's labels, at one moment. All pages share one {@link ReadBudget}.
+     *
+     * @param summary extracts what the caller keeps of an object
+     */
+    <T extends HasMetadata, R> List<R> list(Class<T> type, Function<T, R> summary) throws Failure {
+        Deadline pause = tooLargeUntil.get(type);
+        if (pause != null && !pause.hasPassed()) {
+            throw tooLarge();
+        }
+        try {
+            return allPages(type, summary);
+        } catch (Failure e) {
+            if (e.isTooLarge()) {
+                tooLargeUntil.put(type, Deadline.in(TOO_LARGE_PAUSE));
             }
+            throw e;
+        }
+    }
+
+    private <T extends HasMetadata, R> List<R> allPages(Class<T> type, Function<T, R> summary) throws Failure {
+        ReadBudget budget = new ReadBudget();
+        List<R> all = new ArrayList<>();
+        String next = "";
+        do {
+            Page<T> page = page(type, "&limit=" + PAGE + "&continue=" + encoded(next), budget);
+            page.items().forEach(each -> all.add(summary.apply(each)));
+            next = page.metadata().getContinue();
         } while (next != null && !next.isEmpty());
         return all;
     }
 
-    /** @param after the {@code continue} token of the previous page; null for the first */
-    <T extends HasMetadata> KubernetesResourceList<T> page(Class<T> type, long limit, @Nullable String after)
+    /** As {@link #list}. If the list is too large, reads only the objects with these names, one by one. */
+    <T extends HasMetadata, R> List<R> listAtLeast(Class<T> type, Set<String> names, Function<T, R> summary)
             throws Failure {
-        ListOptions options = new ListOptions();
-        options.setLimit(limit);
-        options.setContinue(after);
-        var managed = objects(type).withLabel(MasterObjects.MANAGED_BY, MasterObjects.HELIOGRAPH);
-        return request(false, () -> managed.list(options));
+        try {
+            return list(type, summary);
+        } catch (Failure e) {
+            if (!e.isTooLarge()) {
+                throw e;
+            }
+        }
+        List<R> found = new ArrayList<>();
+        for (String name : names) {
+            get(type, name).filter(MasterObjects::hasLabels).map(summary).ifPresent(found::add);
+        }
+        return found;
     }
 
-    /** Watches the objects with Heliograph's label, from now on. Blocks until the watch is established. */
-    <T extends HasMetadata> Watch watch(Class<T> type, Watcher<T> watcher) throws Failure {
-        ListOptions options = new ListOptions();
-        options.setResourceVersion(page(type, 1, null).getMetadata().getResourceVersion());
-        var managed = objects(type).withLabel(MasterObjects.MANAGED_BY, MasterObjects.HELIOGRAPH);
-        return request(false, () -> managed.watch(options, watcher));
+    /** The current {@code resourceVersion} of the list. */
+    String version(Class<? extends HasMetadata> type) throws Failure {
+        return page(type, "&limit=1", new ReadBudget()).metadata().getResourceVersion();
     }
 
-    private synchronized <T extends HasMetadata>
-            NonNamespaceOperation<T, KubernetesResourceList<T>, Resource<T>> objects(Class<T> type) throws Failure {
+    private <T extends HasMetadata> Page<T> page(Class<T> type, String options, ReadBudget budget) throws Failure {
+        return send(
+                request(type, selector(type) + options),
+                JSON.getTypeFactory().constructParametricType(Page.class, type),
+                budget);
+    }
+
+    /**
+     * Watches the objects with Heliograph's labels, from now on. Blocks until the watch is established.
+     *
+     * @param events receives the bytes of the events, which are lines of JSON
+     */
+    AsyncBody watch(Class<? extends HasMetadata> type, AsyncBody.Consumer<List<ByteBuffer>> events) throws Failure {
+        HttpRequest request = request(type, selector(type) + "&watch=true&resourceVersion=" + encoded(version(type)))
+                .build();
+        HttpResponse<AsyncBody> response =
+                await(http().consumeBytes(request, events), Deadline.in(settings.timeout()), false);
+        if (!response.isSuccessful()) {
+            response.body().cancel();
+            throw failure(
+                    response.code(),
+                    "HTTP " + response.code() + " for the verb watch on " + HasMetadata.getPlural(type),
+                    false);
+        }
+        response.body().consume();
+        return response.body();
+    }
+
+    private static String selector(Class<? extends HasMetadata> type) {
+        return "?labelSelector="
+                + encoded(MasterObjects.labels(type).entrySet().stream()
+                        .map(label -> label.getKey() + "=" + label.getValue())
+                        .collect(Collectors.joining(",")));
+    }
+
+    private static String encoded(String text) {
+        return URLEncoder.encode(text, StandardCharsets.UTF_8);
+    }
+
+    /** @param suffix follows the URL of all objects of this type */
+    private HttpRequest.Builder request(Class<? extends HasMetadata> type, String suffix) throws Failure {
+        String api = (HasMetadata.getGroup(type).isEmpty() ? "/api/" : "/apis/") + HasMetadata.getApiVersion(type);
+        return http().newHttpRequestBuilder()
+                .timeout(settings.timeout().toMillis(), TimeUnit.MILLISECONDS)
+                .uri(config.getMasterUrl().replaceFirst("/$", "") + api + "/namespaces/" + settings.namespace() + "/"
+                        + HasMetadata.getPlural(type) + suffix);
+    }
+
+    private synchronized HttpClient http() throws Failure {
         if (isClosed) {
             throw Failure.unavailable("the store is closed");
         }
-        KubernetesClient open = client;
-        if (open == null) {
-            open = request(
-                    false,
-                    () -> new KubernetesClientBuilder().withConfig(config).build());
-            client = open;
+        if (client == null) {
+            try {
+                client = new KubernetesClientBuilder().withConfig(config).build();
+            } catch (KubernetesClientException e) {
+                throw failure(e, false);
+            }
         }
-        return open.resources(type).inNamespace(settings.namespace());
+        return client.getHttpClient();
     }
 
-    private <T> T request(boolean isWrite, Supplier<T> request) throws Failure {
+    private <T> T send(HttpRequest.Builder builder, JavaType type, ReadBudget budget) throws Failure {
+        HttpRequest request = builder.build();
+        boolean isWrite = !request.method().equals("GET");
+        Deadline deadline = Deadline.in(settings.timeout());
+        Buffer body = new Buffer();
+        HttpResponse<AsyncBody> response = await(
+                http().consumeBytes(request, (parts, source) -> {
+                    for (ByteBuffer part : parts) {
+                        if (!budget.takeJson(part)) {
+                            throw new IOException("the response exceeds the read limit");
+                        }
+                        body.write(part);
+                    }
+                    source.consume();
+                }),
+                deadline,
+                isWrite);
         try {
-            return request.get();
-        } catch (KubernetesClientException e) {
-            throw failure(e, isWrite);
+            response.body().consume();
+            await(response.body().done(), deadline, isWrite);
+        } catch (Failure e) {
+            response.body().cancel();
+            throw budget.isExceeded() && response.isSuccessful() && !isWrite ? tooLarge() : e;
+        }
+        try {
+            if (response.isSuccessful()) {
+                return JSON.readValue(body.inputStream(), type);
+            }
+            throw failure(
+                    response.code(),
+                    JSON.readTree(body.inputStream()).path("message").asText("HTTP " + response.code()),
+                    isWrite);
+        } catch (IOException e) {
+            throw failure(
+                    response.code(),
+                    config.getMasterUrl() + ": HTTP " + response.code() + " with an invalid body",
+                    isWrite);
         }
     }
 
-    private Failure failure(KubernetesClientException e, boolean isWrite) {
-        int status = e.getCode();
-        String message = e.getStatus() == null || e.getStatus().getMessage() == null
-                ? config.getMasterUrl() + ": " + causeOf(e)
-                : ErrorMessages.oneLine(e.getStatus().getMessage());
-        if (status == HttpURLConnection.HTTP_UNAUTHORIZED) {
-            message = "the API server refuses the login: " + message;
+    private <T> T await(CompletableFuture<T> step, Deadline deadline, boolean isWrite) throws Failure {
+        try {
+            return step.get(deadline.remainingNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException e) {
+            throw failure(Objects.requireNonNullElse(e.getCause(), e), isWrite);
+        } catch (TimeoutException e) {
+            throw failure(0, config.getMasterUrl() + ": no response within the timeout", isWrite);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw failure(e, isWrite);
+        } finally {
+            step.cancel(true);
         }
+    }
+
+    private Failure tooLarge() {
+        return failure(
+                HttpURLConnection.HTTP_ENTITY_TOO_LARGE,
+                "the objects with Heliograph's labels in the namespace " + settings.namespace()
+                        + " exceed the read limit: delete those of other applications, or raise the heap",
+                false);
+    }
+
+    private Failure failure(Throwable cause, boolean isWrite) {
+        return failure(0, config.getMasterUrl() + ": " + causeOf(cause), isWrite && !isConnectFailure(cause));
+    }
+
+    /** @param status 0 without a response */
+    private static Failure failure(int status, String text, boolean mayHaveWritten) {
+        String message = (status == HttpURLConnection.HTTP_UNAUTHORIZED ? "the API server refuses the login: " : "")
+                + ErrorMessages.oneLine(text);
         if (status >= HttpURLConnection.HTTP_BAD_REQUEST
                 && status < HttpURLConnection.HTTP_INTERNAL_ERROR
                 && status != TOO_MANY_REQUESTS) {
             return new Failure(status, message, new StoreResult.Rejected(message));
         }
-        return isWrite && status != TOO_MANY_REQUESTS && !isConnectFailure(e)
+        return mayHaveWritten && status != TOO_MANY_REQUESTS
                 ? new Failure(status, message, new StoreResult.Indeterminate(message))
                 : Failure.unavailable(message);
     }
 
-    private static String causeOf(KubernetesClientException e) {
-        for (Throwable cause = e; cause != null; cause = cause.getCause()) {
+    private static String causeOf(Throwable failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof ConnectException) {
                 return "cannot connect"; // the JDK's client gives no reason
             }
         }
-        return ErrorMessages.oneLine(e.getCause() == null ? e : e.getCause());
+        return ErrorMessages.oneLine(failure);
     }
 
     private static boolean isConnectFailure(Throwable failure) {

@@ -2,6 +2,7 @@ package io.heliograph.kv.kubernetes;
 
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.discovery.v1.EndpointSlice;
+import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreResult;
@@ -34,15 +35,10 @@ record KubernetesDelivery(
 
     private static final int MAX_ATTEMPTS = 5;
 
-    /** @param ownerOfNamespace decides whether this group may create an EndpointSlice; empty for none */
-    StoreResult write(WriteSet set, String ownerOfNamespace) {
+    /** @param creationRefusal why this group may not create an EndpointSlice; null if it may */
+    StoreResult write(WriteSet set, @Nullable StoreResult creationRefusal) {
         String name = MasterObjects.nameOf(set.head());
-        if (!MasterObjects.isValidName(name)) {
-            return resultWithoutSlice(
-                    set,
-                    name + " is no valid name of a Service: rename the cluster to at most 56 lower-case letters,"
-                            + " digits and hyphens, beginning with a letter");
-        }
+
         for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
             try {
                 Slice known = knownSlices.get(name);
@@ -50,9 +46,17 @@ record KubernetesDelivery(
                 boolean mayUseKnownSlice = attempt == 0
                         && condition == WriteCondition.OLDER
                         && known != null
+                        && !known.hasForeignMetadata()
+                        && !known.collidesWith(set.head())
                         && set.revision().isNewerThan(known.revision())
                         && owner.rejection(known.owner()).isEmpty();
-                return write(set, name, mayUseKnownSlice ? known : read(name), ownerOfNamespace);
+                if (mayUseKnownSlice) {
+                    return write(set, name, known, null, creationRefusal);
+                }
+                EndpointSlice stored = api.get(EndpointSlice.class, name).orElse(null);
+                Slice found = stored == null ? null : MasterObjects.read(stored);
+                knownSlices.compute(name, (unused, before) -> found != null && found.isManaged() ? found : null);
+                return write(set, name, found, stored, creationRefusal);
             } catch (Failure e) {
                 if (!e.isConflict()) {
                     return e.result();
@@ -62,19 +66,24 @@ record KubernetesDelivery(
         return new StoreResult.Conflict(MAX_ATTEMPTS + " attempts failed because of concurrent changes");
     }
 
-    private @Nullable Slice read(String name) throws Failure {
-        Slice slice =
-                api.get(EndpointSlice.class, name).map(MasterObjects::read).orElse(null);
-        knownSlices.compute(name, (unused, before) -> slice != null && slice.isManaged() ? slice : null);
-        return slice;
-    }
-
-    private StoreResult write(WriteSet set, String name, @Nullable Slice found, String ownerOfNamespace)
+    private StoreResult write(
+            WriteSet set,
+            String name,
+            @Nullable Slice found,
+            @Nullable EndpointSlice stored,
+            @Nullable StoreResult creationRefusal)
             throws Failure {
         if (found != null && !found.isManaged()) {
             return resultWithoutSlice(set, foreign("EndpointSlice", name));
+        } else if (found != null && found.collidesWith(set.head())) {
+            return resultWithoutSlice(
+                    set,
+                    "the Service " + name + " belongs to the cluster " + ErrorMessages.oneLine(found.cluster())
+                            + ", whose alias gives the same name: rename this cluster");
         }
-        Optional<StoreResult> refusal = owner.rejection(found == null ? ownerOfNamespace : found.owner())
+        Optional<StoreResult> refusal = (found == null
+                        ? Optional.ofNullable(creationRefusal)
+                        : owner.rejection(found.owner()))
                 .or(() -> condition.refusal(set.revision(), found == null ? Revision.NONE : found.revision()));
         if (refusal.isPresent() && !(refusal.get() instanceof StoreResult.AlreadyCurrent)) {
             return refusal.get();
@@ -102,13 +111,15 @@ record KubernetesDelivery(
                 name,
                 found == null ? "" : found.version(),
                 true,
+                found != null && found.hasForeignMetadata(),
+                MasterObjects.aliasOf(set.head()),
                 found == null || owner.mustUpdate(found.owner()) ? owner.text() : found.owner(),
                 set.revision(),
                 keys,
                 addressType,
                 problem.isEmpty() ? objects.routes(name, keys) : List.of());
         if (refusal.isEmpty() || !next.equals(found)) {
-            knownSlices.put(name, MasterObjects.read(api.save(EndpointSlice.class, objects.build(next))));
+            knownSlices.put(name, MasterObjects.read(api.save(EndpointSlice.class, objects.build(next, stored))));
         }
         if (ofService != null) {
             throw ofService;

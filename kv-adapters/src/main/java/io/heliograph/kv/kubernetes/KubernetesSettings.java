@@ -1,9 +1,14 @@
 package io.heliograph.kv.kubernetes;
 
+import io.fabric8.kubernetes.client.Config;
 import io.heliograph.kv.Owner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,14 +24,51 @@ public record KubernetesSettings(
         String name, Owner owner, Login login, String namespace, int port, boolean isIpv6, Duration timeout) {
 
     /** Where the API server is, and how to authenticate. */
-    public sealed interface Login {}
+    public sealed interface Login {
+
+        /**
+         * The files that an adapter reads when it is opened, including those that a kubeconfig names.
+         *
+         * @throws IOException if the kubeconfig cannot be read
+         */
+        default List<Path> files() throws IOException {
+            if (this instanceof ServiceAccount account) {
+                return List.of(
+                        account.directory().resolve("token"),
+                        account.directory().resolve("ca.crt"));
+            }
+            Config config = KubernetesApi.configOf(this);
+            return Stream.of(
+                            ((Kubeconfig) this).file().toString(),
+                            config.getCaCertFile(),
+                            config.getClientCertFile(),
+                            config.getClientKeyFile())
+                    .filter(Objects::nonNull)
+                    .map(Path::of)
+                    .toList();
+        }
+
+        /**
+         * The setting that skips the check of the API server's certificate; empty if there is none, or the login cannot
+         * be read.
+         */
+        default Optional<String> unverifiedTls() {
+            try {
+                return KubernetesApi.configOf(this).isTrustCerts()
+                        ? Optional.of("insecure-skip-tls-verify")
+                        : Optional.empty();
+            } catch (IOException e) {
+                return Optional.empty(); // no adapter can be opened with it
+            }
+        }
+    }
 
     /** @param context null for the file's current context */
     public record Kubeconfig(Path file, @Nullable String context) implements Login {}
 
     /**
      * @param url of the API server, such as {@code https://10.96.0.1:443}
-     * @param directory has the files {@code token} and {@code ca.crt}. A rotated token is used within a second
+     * @param directory has the files {@code token} and {@code ca.crt}
      */
     public record ServiceAccount(String url, Path directory) implements Login {}
 

@@ -3,7 +3,9 @@ package io.heliograph.kv.kubernetes;
 import io.fabric8.kubernetes.api.model.Service;
 import io.fabric8.kubernetes.api.model.discovery.v1.EndpointSlice;
 import io.heliograph.kv.Deadline;
+import io.heliograph.kv.Fences;
 import io.heliograph.kv.Owner;
+import io.heliograph.kv.ReadLimitExceededException;
 import io.heliograph.kv.ResumingWatch;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreAdapter;
@@ -33,6 +35,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes each master as the Service {@code ALIAS-master}, which has no selector, and an EndpointSlice of the same
@@ -111,22 +115,16 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
     @Override
     public List<StoreResult> write(List<WriteSet> batch, WriteCondition condition) {
         Deadline deadline = Deadline.in(settings.timeout().multipliedBy(BATCH_TIMEOUTS));
-        String ownerOfNamespace;
+        StoreResult creationRefusal;
         try {
-            boolean mayCreate = batch.stream()
-                    .map(set -> MasterObjects.nameOf(set.head()))
-                    .anyMatch(name -> MasterObjects.isValidName(name) && !knownSlices.containsKey(name));
-            boolean isRetry = batch.stream().allMatch(set -> unpublishable.contains(set.head()));
-            ownerOfNamespace = mayCreate
-                    ? ownerOf(isRetry ? knownSlices.values() : slices()).orElse("")
-                    : "";
+            creationRefusal = creationRefusal(batch).orElse(null);
         } catch (Failure e) {
             return Collections.nCopies(batch.size(), e.result());
         }
         KubernetesDelivery delivery =
                 new KubernetesDelivery(api, objects, knownSlices, knownServices, owner, condition);
         if (batch.size() == 1) {
-            StoreResult result = delivery.write(batch.get(0), ownerOfNamespace);
+            StoreResult result = delivery.write(batch.get(0), creationRefusal);
             if (result instanceof StoreResult.Unpublishable) {
                 unpublishable.add(batch.get(0).head());
             } else {
@@ -137,23 +135,41 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
         AtomicReference<String> outage = new AtomicReference<>("");
         List<CompletableFuture<StoreResult>> results = batch.stream()
                 .map(set -> CompletableFuture.supplyAsync(
-                        () -> writeUnlessDown(delivery, set, ownerOfNamespace, deadline, outage), writers))
+                        () -> writeUnlessDown(delivery, set, creationRefusal, deadline, outage), writers))
                 .toList();
         return results.stream().map(CompletableFuture::join).toList();
+    }
+
+    /** Why this group may not create EndpointSlices; empty if it may, or if the batch needs no new one. */
+    private Optional<StoreResult> creationRefusal(List<WriteSet> batch) throws Failure {
+        if (batch.stream().allMatch(set -> knownSlices.containsKey(MasterObjects.nameOf(set.head())))) {
+            return Optional.empty();
+        }
+        boolean isRetry = batch.stream().allMatch(set -> unpublishable.contains(set.head()));
+        try {
+            return owner.rejection(
+                    ownerOf(isRetry ? knownSlices.values() : slices()).orElse(""));
+        } catch (Failure e) {
+            if (!e.isTooLarge()) {
+                throw e;
+            }
+            return Optional.of(
+                    e.result()); // existing EndpointSlices have their own owner, and still follow their masters
+        }
     }
 
     /** @param outage the cause of the first one in this batch; empty for none */
     private static StoreResult writeUnlessDown(
             KubernetesDelivery delivery,
             WriteSet set,
-            String ownerOfNamespace,
+            @Nullable StoreResult creationRefusal,
             Deadline deadline,
             AtomicReference<String> outage) {
         String cause = deadline.hasPassed() ? "not sent: the API server is too slow" : outage.get();
         if (cause != null && !cause.isEmpty()) {
             return new StoreResult.Unavailable(cause);
         }
-        StoreResult result = delivery.write(set, ownerOfNamespace);
+        StoreResult result = delivery.write(set, creationRefusal);
         if (result instanceof StoreResult.Unavailable unavailable) {
             outage.set(unavailable.cause());
         } else if (result instanceof StoreResult.Indeterminate indeterminate) {
@@ -168,18 +184,16 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
         request("writing the owner", () -> {
             String next = owner.text();
             for (Slice slice : slices()) {
-                if (!slice.owner().equals(next)) {
-                    api.save(EndpointSlice.class, objects.build(adopted(slice, next)));
+                EndpointSlice stored = slice.owner().isEmpty() || slice.owner().equals(next)
+                        ? null
+                        : api.get(EndpointSlice.class, slice.name()).orElse(null);
+                if (stored != null) {
+                    MasterObjects.setOwner(stored, next);
+                    api.save(EndpointSlice.class, stored);
                 }
             }
             return slices();
         });
-    }
-
-    private Slice adopted(Slice slice, String next) {
-        List<String> routes = slice.routes().isEmpty() ? List.of() : objects.routes(slice.name(), slice.keys());
-        return new Slice(
-                slice.name(), slice.version(), true, next, slice.revision(), slice.keys(), slice.addressType(), routes);
     }
 
     // ---- reading
@@ -187,16 +201,32 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
     /** Atomic. */
     @Override
     public List<StoredEntry> read(String prefix) throws StoreException {
-        return entries(key -> prefix.isEmpty() || key.equals(prefix) || key.startsWith(prefix + "/"));
+        return entries(
+                request("reading", this::slices),
+                key -> prefix.isEmpty() || key.equals(prefix) || key.startsWith(prefix + "/"));
     }
 
     @Override
     public List<StoredEntry> readKeys(Collection<String> keys) throws StoreException {
-        return entries(Set.copyOf(keys)::contains);
+        // a key is a head, or lies directly below one
+        Set<String> names = namesOf(
+                keys.stream().flatMap(key -> Fences.possibleHeads(key).stream().limit(2)));
+        return entries(slicesWith(names), Set.copyOf(keys)::contains);
     }
 
-    private List<StoredEntry> entries(Predicate<String> isWanted) throws StoreException {
-        return request("reading", this::slices).stream()
+    private static Set<String> namesOf(Stream<String> heads) {
+        return heads.map(MasterObjects::aliasOf)
+                .distinct()
+                .map(MasterObjects::nameOf)
+                .collect(Collectors.toSet());
+    }
+
+    private List<Slice> slicesWith(Set<String> names) throws StoreException {
+        return request("reading", () -> api.listAtLeast(EndpointSlice.class, names, MasterObjects::read));
+    }
+
+    private static List<StoredEntry> entries(List<Slice> slices, Predicate<String> isWanted) {
+        return slices.stream()
                 .flatMap(slice -> slice.keys().entrySet().stream()
                         .filter(each -> isWanted.test(each.getKey()))
                         .map(each -> new StoredEntry(each.getKey(), each.getValue(), slice.revision())))
@@ -209,13 +239,18 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
         if (delivered.isEmpty()) {
             return Map.of();
         }
-        Set<String> correct = request("reading the Services", () -> api.list(Service.class)).stream()
-                .filter(objects::isCorrect)
-                .map(service -> service.getMetadata().getName())
-                .collect(Collectors.toSet());
+        Set<String> names = namesOf(delivered.stream().map(WriteSet::head));
+        Set<String> correct = Set.copyOf(request(
+                "reading the Services",
+                () -> api.listAtLeast(
+                        Service.class,
+                        names,
+                        service -> objects.isCorrect(service)
+                                ? service.getMetadata().getName()
+                                : "")));
         knownServices.retainAll(correct);
         Map<String, Slice> slices = new HashMap<>();
-        request("reading", this::slices).forEach(slice -> slices.put(slice.name(), slice));
+        slicesWith(names).forEach(slice -> slices.put(slice.name(), slice));
 
         Map<String, String> drift = new HashMap<>();
         for (WriteSet set : delivered) {
@@ -264,8 +299,8 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
     }
 
     private List<Slice> slices() throws Failure {
-        List<Slice> slices =
-                api.list(EndpointSlice.class).stream().map(MasterObjects::read).toList();
+        List<Slice> slices = api.list(EndpointSlice.class, MasterObjects::read);
+        knownSlices.keySet().retainAll(slices.stream().map(Slice::name).collect(Collectors.toSet()));
         // a write may have overtaken this list
         slices.forEach(slice -> knownSlices.merge(
                 slice.name(),
@@ -278,7 +313,7 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
 
     @Override
     public void ping() throws StoreException {
-        request("reading", () -> api.page(EndpointSlice.class, 1, null));
+        request("reading", () -> api.version(EndpointSlice.class));
         watch.resume();
     }
 
@@ -287,8 +322,13 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
         watch.watch(prefixes, changed);
     }
 
+    @Override
+    public String watchProblem() {
+        return watch.problem();
+    }
+
     /** Reports only what no Heliograph node would write, because each report makes the caller list all objects. */
-    private Optional<ResumingWatch.Stream> openWatch(Collection<String> prefixes, Consumer<String> changed) {
+    private ResumingWatch.Stream openWatch(Collection<String> prefixes, Consumer<String> changed) {
         Consumer<String> report = name -> {
             Slice known = knownSlices.get(name);
             (known == null || known.keys().isEmpty() ? prefixes : known.keys().keySet()).forEach(changed);
@@ -307,10 +347,10 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
                     report.accept(service.getMetadata().getName());
                 }
             });
-            return Optional.of(stream);
+            return stream;
         } catch (Failure e) {
             stream.close();
-            return Optional.empty();
+            return ResumingWatch.failed(e);
         }
     }
 
@@ -330,13 +370,17 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
         try {
             return request.run();
         } catch (Failure e) {
+            if (e.isTooLarge()) {
+                throw new ReadLimitExceededException(
+                        settings.name(), "the objects with Heliograph's labels", MAX_READ_BYTES);
+            }
             throw new StoreException("store '" + settings.name() + "': " + what + ": " + e.getMessage(), e);
         }
     }
 
     @Override
     public void close() {
-        api.close();
         watch.close();
+        api.close();
     }
 }

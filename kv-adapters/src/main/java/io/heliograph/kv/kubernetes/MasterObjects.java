@@ -1,7 +1,6 @@
 package io.heliograph.kv.kubernetes;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ObjectMeta;
@@ -13,6 +12,7 @@ import io.fabric8.kubernetes.api.model.discovery.v1.EndpointConditions;
 import io.fabric8.kubernetes.api.model.discovery.v1.EndpointPort;
 import io.fabric8.kubernetes.api.model.discovery.v1.EndpointSlice;
 import io.heliograph.kv.Revision;
+import io.heliograph.kv.ServiceNames;
 import io.heliograph.net.HostLocal;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.regex.Pattern;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,27 +29,33 @@ import org.jspecify.annotations.Nullable;
  */
 record MasterObjects(KubernetesSettings settings) {
 
-    static final String MANAGED_BY = "app.kubernetes.io/managed-by";
-    static final String HELIOGRAPH = "heliograph";
+    private static final String MANAGED_BY = "app.kubernetes.io/managed-by";
+    private static final String HELIOGRAPH = "heliograph";
+    private static final String SLICE_MANAGED_BY = "endpointslice.kubernetes.io/managed-by";
+    private static final String SERVICE_NAME = "kubernetes.io/service-name";
+    private static final String CLUSTER = "heliograph.io/cluster";
 
     private static final String REVISION = "heliograph.io/revision";
     private static final String OWNER = "heliograph.io/owner";
     private static final String CREATED_BY = "heliograph.io/created-by";
     private static final String KEYS = "heliograph.io/keys";
 
+    /** Longer than any annotation that Heliograph writes. */
+    private static final int MAX_ANNOTATION = 4_096;
+
+    /** Enough to tell one endpoint, address or port from several. */
+    private static final int SEVERAL = 2;
+
     /** Connects the port of a Service to that of its EndpointSlice. */
     private static final String PORT_NAME = "sql";
 
-    /** The name of a Service is a label of RFC 1035. */
-    private static final Pattern SERVICE_NAME = Pattern.compile("[a-z][a-z0-9-]{0,62}");
-
-    private static final ObjectMapper JSON = new ObjectMapper();
-
     /**
-     * What matters of an EndpointSlice.
+     * What matters of an EndpointSlice. It is small, however large the object is.
      *
      * @param version its {@code resourceVersion}
      * @param isManaged whether Heliograph has created it
+     * @param hasForeignMetadata whether other tools have added labels, annotations, finalizers or owner references
+     * @param cluster the alias that it publishes
      * @param owner see {@link io.heliograph.kv.Owner#text}; empty for none
      * @param keys the entries of the last write set, the head first; none after a deletion
      * @param routes where it sends connections, each as {@code SERVICE ADDRESS PORT}
@@ -58,18 +64,30 @@ record MasterObjects(KubernetesSettings settings) {
             String name,
             String version,
             boolean isManaged,
+            boolean hasForeignMetadata,
+            String cluster,
             String owner,
             Revision revision,
             Map<String, String> keys,
             String addressType,
-            List<String> routes) {}
+            List<String> routes) {
 
-    static String nameOf(String head) {
-        return head.substring(head.lastIndexOf('/') + 1) + "-master";
+        /** Whether it belongs to another cluster whose alias gives the same name. */
+        boolean collidesWith(String head) {
+            return !cluster.equals(aliasOf(head)) && nameOf(cluster).equals(name);
+        }
     }
 
-    static boolean isValidName(String name) {
-        return SERVICE_NAME.matcher(name).matches();
+    static String aliasOf(String head) {
+        return head.substring(head.lastIndexOf('/') + 1);
+    }
+
+    /** The same name as in Consul, except that it must begin with a letter (RFC 1035). */
+    static String nameOf(String head) {
+        String name = ServiceNames.of(ServiceNames.DEFAULT, aliasOf(head));
+        return Character.isLetter(name.charAt(0))
+                ? name
+                : ServiceNames.hashed("db-" + ServiceNames.DEFAULT, aliasOf(head));
     }
 
     String addressType() {
@@ -121,16 +139,26 @@ record MasterObjects(KubernetesSettings settings) {
     /**
      * The EndpointSlice that {@link #read} would turn into this one. It has the master of the keys, unless it is to
      * have no routes.
+     *
+     * @param stored the object to replace, whose other metadata is kept; null if there is none to keep
      */
-    EndpointSlice build(Slice slice) {
-        ObjectMeta metadata = metadata(slice.name());
+    EndpointSlice build(Slice slice, @Nullable EndpointSlice stored) {
+        ObjectMeta metadata = stored == null ? metadata(slice.name()) : stored.getMetadata();
         metadata.setResourceVersion(slice.version().isEmpty() ? null : slice.version());
-        metadata.getLabels().put("kubernetes.io/service-name", slice.name());
-        metadata.getLabels().put("endpointslice.kubernetes.io/managed-by", "heliograph.io");
-        ObjectNode keys = JSON.createObjectNode();
+        metadata.getLabels().put(SERVICE_NAME, slice.name());
+        metadata.getLabels().putAll(labels(EndpointSlice.class));
+        ObjectNode keys = KubernetesApi.JSON.createObjectNode();
         slice.keys().forEach(keys::put);
-        metadata.setAnnotations(
-                Map.of(REVISION, slice.revision().toString(), OWNER, slice.owner(), KEYS, keys.toString()));
+        metadata.getAnnotations()
+                .putAll(Map.of(
+                        CLUSTER,
+                        slice.cluster(),
+                        REVISION,
+                        slice.revision().toString(),
+                        OWNER,
+                        slice.owner(),
+                        KEYS,
+                        keys.toString()));
 
         EndpointSlice object = new EndpointSlice();
         object.setMetadata(metadata);
@@ -146,24 +174,44 @@ record MasterObjects(KubernetesSettings settings) {
         return object;
     }
 
+    static void setOwner(EndpointSlice object, String owner) {
+        object.getMetadata().getAnnotations().put(OWNER, owner);
+    }
+
     static Slice read(EndpointSlice object) {
         ObjectMeta metadata = object.getMetadata();
-        Map<String, String> annotations = orEmpty(metadata.getAnnotations());
         return new Slice(
                 metadata.getName(),
                 metadata.getResourceVersion(),
                 isManaged(object),
-                annotations.getOrDefault(OWNER, ""),
-                Revision.parse(annotations.getOrDefault(REVISION, "")),
-                parseKeys(annotations.getOrDefault(KEYS, "")),
+                hasForeignMetadata(metadata),
+                annotation(metadata, CLUSTER),
+                annotation(metadata, OWNER),
+                Revision.parse(annotation(metadata, REVISION)),
+                parseKeys(annotation(metadata, KEYS)),
                 object.getAddressType(),
                 routesOf(object));
+    }
+
+    private static String annotation(ObjectMeta metadata, String name) {
+        String text = orEmpty(metadata.getAnnotations()).getOrDefault(name, "");
+        return text.substring(0, Math.min(text.length(), MAX_ANNOTATION));
+    }
+
+    private static boolean hasForeignMetadata(ObjectMeta metadata) {
+        return !Set.of(MANAGED_BY, SLICE_MANAGED_BY, SERVICE_NAME)
+                        .containsAll(orEmpty(metadata.getLabels()).keySet())
+                || !Set.of(CLUSTER, OWNER, REVISION, KEYS)
+                        .containsAll(orEmpty(metadata.getAnnotations()).keySet())
+                || !orEmpty(metadata.getFinalizers()).isEmpty()
+                || !orEmpty(metadata.getOwnerReferences()).isEmpty();
     }
 
     private static Map<String, String> parseKeys(String annotation) {
         Map<String, String> keys = new LinkedHashMap<>();
         try {
-            JSON.readTree(annotation)
+            KubernetesApi.JSON
+                    .readTree(annotation)
                     .properties()
                     .forEach(each -> keys.put(each.getKey(), each.getValue().asText()));
         } catch (JsonProcessingException e) {
@@ -176,14 +224,14 @@ record MasterObjects(KubernetesSettings settings) {
      * An endpoint that is not ready, or has another port's name, is listed too, but differs from every correct route.
      */
     private static List<String> routesOf(EndpointSlice object) {
-        String service = orEmpty(object.getMetadata().getLabels()).get("kubernetes.io/service-name");
+        String service = orEmpty(object.getMetadata().getLabels()).get(SERVICE_NAME);
         List<String> routes = new ArrayList<>();
-        for (Endpoint endpoint : orEmpty(object.getEndpoints())) {
+        for (Endpoint endpoint : firstFew(object.getEndpoints())) {
             boolean isReady = endpoint.getConditions() == null
                     || !Boolean.FALSE.equals(endpoint.getConditions().getReady());
-            for (EndpointPort port : orEmpty(object.getPorts())) {
+            for (EndpointPort port : firstFew(object.getPorts())) {
                 boolean isUsed = isReady && PORT_NAME.equals(port.getName()) && "TCP".equals(port.getProtocol());
-                routes.add(service + " " + String.join(",", endpoint.getAddresses()) + " " + port.getPort()
+                routes.add(service + " " + String.join(",", firstFew(endpoint.getAddresses())) + " " + port.getPort()
                         + (isUsed ? "" : " unused"));
             }
         }
@@ -207,7 +255,7 @@ record MasterObjects(KubernetesSettings settings) {
      * its other settings are the operator's.
      */
     boolean isCorrect(Service service) {
-        return orEmpty(service.getSpec().getSelector()).isEmpty() && hasPort(service) && hasLabel(service);
+        return orEmpty(service.getSpec().getSelector()).isEmpty() && hasPort(service) && hasLabels(service);
     }
 
     /** Changes a Service so that it {@link #isCorrect}. */
@@ -218,8 +266,22 @@ record MasterObjects(KubernetesSettings settings) {
         service.getMetadata().setLabels(labels);
         service.getSpec().setSelector(null);
         if (!hasPort(service)) {
-            service.getSpec().setPorts(List.of(new ServicePort(null, PORT_NAME, null, settings.port(), "TCP", null)));
+            List<ServicePort> ports = new ArrayList<>(orEmpty(service.getSpec().getPorts()));
+            ServicePort own = ports.stream().filter(this::isOwnPort).findFirst().orElseGet(ServicePort::new);
+            ports.removeIf(this::isOwnPort);
+            own.setName(PORT_NAME);
+            own.setPort(settings.port());
+            own.setProtocol("TCP");
+            ports.add(0, own);
+            service.getSpec().setPorts(ports);
         }
+    }
+
+    /** Whether this is Heliograph's port, or a port that Kubernetes would not accept beside it. */
+    private boolean isOwnPort(ServicePort port) {
+        return port.getName() == null
+                || PORT_NAME.equals(port.getName())
+                || (Objects.equals(port.getPort(), settings.port()) && "TCP".equals(port.getProtocol()));
     }
 
     private boolean hasPort(Service service) {
@@ -239,14 +301,27 @@ record MasterObjects(KubernetesSettings settings) {
         return metadata;
     }
 
-    /** Other tools overwrite the label, but not the annotations. */
+    /** Other tools overwrite labels, but not the annotations. */
     static boolean isManaged(HasMetadata object) {
         Map<String, String> annotations = orEmpty(object.getMetadata().getAnnotations());
-        return hasLabel(object) || annotations.containsKey(OWNER) || annotations.containsKey(CREATED_BY);
+        return hasLabels(object) || annotations.containsKey(OWNER) || annotations.containsKey(CREATED_BY);
     }
 
-    private static boolean hasLabel(HasMetadata object) {
-        return HELIOGRAPH.equals(orEmpty(object.getMetadata().getLabels()).get(MANAGED_BY));
+    /** The labels by which objects are listed. Kubernetes copies those of a Service to its own EndpointSlices. */
+    static Map<String, String> labels(Class<? extends HasMetadata> type) {
+        return type == Service.class
+                ? Map.of(MANAGED_BY, HELIOGRAPH)
+                : Map.of(MANAGED_BY, HELIOGRAPH, SLICE_MANAGED_BY, "heliograph.io");
+    }
+
+    static boolean hasLabels(HasMetadata object) {
+        return orEmpty(object.getMetadata().getLabels())
+                .entrySet()
+                .containsAll(labels(object.getClass()).entrySet());
+    }
+
+    private static <T> List<T> firstFew(@Nullable List<T> list) {
+        return orEmpty(list).stream().limit(SEVERAL).toList();
     }
 
     private static <T> List<T> orEmpty(@Nullable List<T> list) {

@@ -1,11 +1,14 @@
 package io.heliograph.kv.zookeeper;
 
 import io.heliograph.kv.Deadline;
+import io.heliograph.kv.ReadBudget;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.IntUnaryOperator;
 import org.apache.zookeeper.AddWatchMode;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
@@ -22,20 +25,36 @@ import org.jspecify.annotations.Nullable;
  */
 final class AsyncResponse<T> {
 
+    private static final int MAX_OWN_BYTES = 4_096;
+
     private record Result<T>(Code code, @Nullable T value) {}
 
     private final CompletableFuture<Result<T>> future = new CompletableFuture<>();
 
     private AsyncResponse() {}
 
-    /** Reads a node. */
+    /** Reads a fence or the owner. Data that is too long for either is cut off. */
     static AsyncResponse<Znode> node(ZooKeeper client, String path) {
+        return node(client, path, length -> Math.min(length, MAX_OWN_BYTES));
+    }
+
+    /** Reads the node of a key. Its data is dropped on arrival if it exceeds the budget. */
+    static AsyncResponse<Znode> entry(ZooKeeper client, String path, ReadBudget budget) {
+        return node(client, path, length -> budget.take(length) ? length : 0);
+    }
+
+    private static AsyncResponse<Znode> node(ZooKeeper client, String path, IntUnaryOperator bytesToKeep) {
         AsyncResponse<Znode> response = new AsyncResponse<>();
         client.getData(
                 path,
                 false,
-                (int rc, String p, Object context, byte @Nullable [] data, @Nullable Stat stat) ->
-                        response.complete(rc, stat == null ? null : Znode.of(data, stat.getVersion())),
+                (int rc, String p, Object context, byte @Nullable [] data, @Nullable Stat stat) -> response.complete(
+                        rc,
+                        stat == null
+                                ? null
+                                : Znode.of(
+                                        data == null ? null : Arrays.copyOf(data, bytesToKeep.applyAsInt(data.length)),
+                                        stat.getVersion())),
                 null);
         return response;
     }
@@ -47,8 +66,8 @@ final class AsyncResponse<T> {
         return response;
     }
 
-    /** Reads the names of a node's children, and the size of the node's data. */
-    static AsyncResponse<Znode.Children> children(ZooKeeper client, String path) {
+    /** Reads the names of a node's children, and the size of the node's data. Drops them if they exceed the budget. */
+    static AsyncResponse<Znode.Children> children(ZooKeeper client, String path, ReadBudget budget) {
         AsyncResponse<Znode.Children> response = new AsyncResponse<>();
         client.getChildren(
                 path,
@@ -56,9 +75,17 @@ final class AsyncResponse<T> {
                 (int rc, String p, Object context, @Nullable List<String> names, @Nullable Stat stat) ->
                         response.complete(
                                 rc,
-                                names == null || stat == null ? null : new Znode.Children(names, stat.getDataLength())),
+                                names == null || stat == null || !budget.take(bytesOf(path, names))
+                                        ? null
+                                        : new Znode.Children(names, stat.getDataLength())),
                 null);
         return response;
+    }
+
+    private static long bytesOf(String parent, List<String> children) {
+        return children.stream()
+                .mapToLong(name -> (long) ReadBudget.ENTRY_BYTES + parent.length() + name.length())
+                .sum();
     }
 
     /** Creates a node without data. */

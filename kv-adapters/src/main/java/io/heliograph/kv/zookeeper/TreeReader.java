@@ -1,12 +1,16 @@
 package io.heliograph.kv.zookeeper;
 
 import io.heliograph.kv.Deadline;
+import io.heliograph.kv.ReadBudget;
+import io.heliograph.kv.ReadLimitExceededException;
 import io.heliograph.kv.Revision;
+import io.heliograph.kv.StoreAdapter;
+import io.heliograph.kv.StoreException;
 import io.heliograph.kv.StoredEntry;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
+import java.util.function.Supplier;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.ZooKeeper;
 
@@ -25,24 +29,21 @@ final class TreeReader {
     /** Keys read together. Each value can be as large as the server allows, by default 1 MB. */
     private static final int KEYS_PER_STEP = 16;
 
-    /** Approximate memory for a node in addition to its text. */
-    private static final int NODE_BYTES = 128;
-
     private final ZooKeeper client;
     private final ZnodePaths paths;
     private final Duration stepLimit;
     private final Deadline end;
     private Deadline deadline;
-    private final long maxBytes;
-    private long bytes;
+    private final ReadBudget budget = new ReadBudget();
+    private final Supplier<ReadLimitExceededException> tooLarge;
     private final List<StoredEntry> found = new ArrayList<>();
 
     /**
      * @param stepLimit limit for the responses to requests that are sent together
-     * @param maxBytes approximate limit for the size of the result
+     * @param tooLarge creates the exception for a read that exceeds its {@link ReadBudget}
      */
-    TreeReader(ZooKeeper client, ZnodePaths paths, Duration stepLimit, long maxBytes) {
-        this.maxBytes = maxBytes;
+    TreeReader(ZooKeeper client, ZnodePaths paths, Duration stepLimit, Supplier<ReadLimitExceededException> tooLarge) {
+        this.tooLarge = tooLarge;
         this.client = client;
         this.paths = paths;
         this.stepLimit = stepLimit;
@@ -60,10 +61,8 @@ final class TreeReader {
 
     /**
      * Reads {@code prefix} and all keys below it, in no particular order.
-     *
-     * @return empty if the result is too large
      */
-    Optional<List<StoredEntry>> read(String prefix) throws EnsembleUnavailableException {
+    List<StoredEntry> read(String prefix) throws EnsembleUnavailableException, StoreException {
         check(AsyncResponse.sync(client, paths.top()).code(deadline));
         List<Subtree> level = prefix.isEmpty() ? top() : List.of(new Subtree(prefix, closest(fencesAbove(prefix))));
         while (!level.isEmpty()) {
@@ -71,17 +70,14 @@ final class TreeReader {
             for (int from = 0; from < level.size(); from += NODES_PER_STEP) {
                 nextStep();
                 next.addAll(readLevel(level.subList(from, Math.min(level.size(), from + NODES_PER_STEP))));
-                if (bytes > maxBytes) {
-                    return Optional.empty();
-                }
             }
             level = next;
         }
-        return Optional.of(found);
+        return found;
     }
 
     /** Reads the existing keys among {@code keys}. */
-    List<StoredEntry> readKeys(List<String> keys) throws EnsembleUnavailableException {
+    List<StoredEntry> readKeys(List<String> keys) throws EnsembleUnavailableException, StoreException {
         check(AsyncResponse.sync(client, paths.top()).code(deadline));
         for (int from = 0; from < keys.size(); from += KEYS_PER_STEP) {
             nextStep();
@@ -98,7 +94,7 @@ final class TreeReader {
     private KeyRead startKey(String key) {
         List<AsyncResponse<Znode>> fences = new ArrayList<>(fencesAbove(key));
         fences.add(AsyncResponse.node(client, paths.fence(key)));
-        return new KeyRead(key, fences, AsyncResponse.node(client, paths.value(key)));
+        return new KeyRead(key, fences, AsyncResponse.entry(client, paths.value(key), budget));
     }
 
     /** Reads the fences for all paths above a key, topmost first. */
@@ -108,7 +104,8 @@ final class TreeReader {
                 .toList();
     }
 
-    private void add(String key, AsyncResponse<Znode> response, Revision revision) throws EnsembleUnavailableException {
+    private void add(String key, AsyncResponse<Znode> response, Revision revision)
+            throws EnsembleUnavailableException, StoreException {
         check(response.code(deadline));
         Znode value = response.value(deadline);
         if (value != null && value.text() != null) {
@@ -117,7 +114,7 @@ final class TreeReader {
     }
 
     /** Reads the highest revision of all fences, for existing and deleted heads. */
-    Revision highestFence() throws EnsembleUnavailableException {
+    Revision highestFence() throws EnsembleUnavailableException, StoreException {
         check(AsyncResponse.sync(client, paths.top()).code(deadline));
         Revision highest = Revision.NONE;
         List<String> level = List.of(paths.fences());
@@ -139,23 +136,24 @@ final class TreeReader {
 
     private List<FenceRead> startFences(List<String> fences) {
         return fences.stream()
-                .map(path ->
-                        new FenceRead(path, AsyncResponse.node(client, path), AsyncResponse.children(client, path)))
+                .map(path -> new FenceRead(
+                        path, AsyncResponse.node(client, path), AsyncResponse.children(client, path, budget)))
                 .toList();
     }
 
-    private List<Subtree> top() throws EnsembleUnavailableException {
-        return below("", names(AsyncResponse.children(client, paths.top())), Revision.NONE);
+    private List<Subtree> top() throws EnsembleUnavailableException, StoreException {
+        return below("", names(AsyncResponse.children(client, paths.top(), budget)), Revision.NONE);
     }
 
-    private List<String> names(AsyncResponse<Znode.Children> response) throws EnsembleUnavailableException {
+    private List<String> names(AsyncResponse<Znode.Children> response)
+            throws EnsembleUnavailableException, StoreException {
         check(response.code(deadline));
         Znode.Children children = response.value(deadline);
         return children == null ? List.of() : children.names();
     }
 
     /** The last revision in {@code fences}, which are sorted from the top of the tree. */
-    private Revision closest(List<AsyncResponse<Znode>> fences) throws EnsembleUnavailableException {
+    private Revision closest(List<AsyncResponse<Znode>> fences) throws EnsembleUnavailableException, StoreException {
         Revision closest = Revision.NONE;
         for (AsyncResponse<Znode> fence : fences) {
             closest = revisionOr(closest, fence);
@@ -164,7 +162,8 @@ final class TreeReader {
     }
 
     /** The fence's revision, or {@code above} if it has none. */
-    private Revision revisionOr(Revision above, AsyncResponse<Znode> fence) throws EnsembleUnavailableException {
+    private Revision revisionOr(Revision above, AsyncResponse<Znode> fence)
+            throws EnsembleUnavailableException, StoreException {
         check(fence.code(deadline));
         Znode node = fence.value(deadline);
         return node == null || node.revision().equals(Revision.NONE) ? above : node.revision();
@@ -174,16 +173,19 @@ final class TreeReader {
      * Reads the nodes and returns their children. Requests the values only after their sizes are known, and not at all
      * if they are too large.
      */
-    private List<Subtree> readLevel(List<Subtree> trees) throws EnsembleUnavailableException {
+    private List<Subtree> readLevel(List<Subtree> trees) throws EnsembleUnavailableException, StoreException {
         List<SubtreeRead> reads = trees.stream().map(this::startTree).toList();
+        long announcedBytes = 0;
         for (SubtreeRead read : reads) {
-            countBytes(read);
+            check(read.children().code(deadline));
+            Znode.Children children = read.children().value(deadline);
+            announcedBytes += children == null ? 0 : children.bytes();
         }
-        if (bytes > maxBytes) {
-            return List.of();
+        if (announcedBytes > StoreAdapter.MAX_READ_BYTES) {
+            throw tooLarge.get();
         }
         List<AsyncResponse<Znode>> values = trees.stream()
-                .map(tree -> AsyncResponse.node(client, paths.value(tree.key())))
+                .map(tree -> AsyncResponse.entry(client, paths.value(tree.key()), budget))
                 .toList();
         List<Subtree> next = new ArrayList<>();
         for (int i = 0; i < reads.size(); i++) {
@@ -200,18 +202,11 @@ final class TreeReader {
         return next;
     }
 
-    private void countBytes(SubtreeRead read) throws EnsembleUnavailableException {
-        int keyLength = read.tree().key().length();
-        names(read.children()).forEach(name -> bytes += NODE_BYTES + keyLength + name.length());
-        Znode.Children children = read.children().value(deadline);
-        bytes += children == null ? 0 : children.bytes();
-    }
-
     private SubtreeRead startTree(Subtree tree) {
         return new SubtreeRead(
                 tree,
                 AsyncResponse.node(client, paths.fence(tree.key())),
-                AsyncResponse.children(client, paths.value(tree.key())));
+                AsyncResponse.children(client, paths.value(tree.key()), budget));
     }
 
     private List<Subtree> below(String prefix, List<String> names, Revision inherited) {
@@ -223,7 +218,10 @@ final class TreeReader {
     }
 
     /** Accepts missing nodes, which may have been deleted meanwhile, and nodes without read permission. */
-    private static void check(Code code) throws EnsembleUnavailableException {
+    private void check(Code code) throws EnsembleUnavailableException, StoreException {
+        if (budget.isExceeded()) {
+            throw tooLarge.get();
+        }
         if (code != Code.OK && code != Code.NONODE && code != Code.NOAUTH) {
             throw new EnsembleUnavailableException("ZooKeeper error " + code);
         }

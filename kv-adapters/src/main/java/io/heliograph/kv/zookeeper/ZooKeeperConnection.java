@@ -1,15 +1,18 @@
 package io.heliograph.kv.zookeeper;
 
 import io.heliograph.kv.Deadline;
+import io.heliograph.kv.ResumingWatch;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.curator.RetryPolicy;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.framework.imps.CuratorFrameworkState;
 import org.apache.curator.framework.recipes.watch.PersistentWatcher;
 import org.apache.curator.retry.RetryForever;
 import org.apache.zookeeper.KeeperException.Code;
@@ -117,7 +120,7 @@ final class ZooKeeperConnection implements AutoCloseable {
         return request;
     }
 
-    /** The watches end with the client; the drift check after the outage adds them again. */
+    /** The watches end with the client; the next ping adds them again. */
     private synchronized void discard(CuratorFramework failed) {
         failed.close();
         if (failed.equals(curator)) {
@@ -133,7 +136,7 @@ final class ZooKeeperConnection implements AutoCloseable {
      *
      * @throws EnsembleUnavailableException if there is no connection, or the server is too old
      */
-    void watch(Collection<String> paths, Consumer<String> changed, Deadline deadline)
+    ResumingWatch.Stream watch(Collection<String> paths, Consumer<String> changed, Deadline deadline)
             throws EnsembleUnavailableException {
         ZooKeeper client = connected(deadline);
         for (String path : paths) {
@@ -167,6 +170,9 @@ final class ZooKeeperConnection implements AutoCloseable {
                 });
             }
         }
+        return () -> current.getState() == CuratorFrameworkState.STOPPED
+                ? Optional.of("the session has ended")
+                : Optional.empty();
     }
 
     private synchronized CuratorFramework started() throws EnsembleUnavailableException {

@@ -4,6 +4,7 @@ import io.heliograph.kv.Deadline;
 import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.ReadLimitExceededException;
+import io.heliograph.kv.ResumingWatch;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreException;
@@ -21,8 +22,6 @@ import java.util.function.Consumer;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Stores write sets in ZooKeeper. Key {@code a/b} is the persistent node {@code /a/b}; nodes without data are only
@@ -52,11 +51,10 @@ public final class ZooKeeperStoreAdapter implements StoreAdapter {
     /** A batch starts no round of requests after this multiple of the timeout. */
     private static final int BATCH_TIMEOUTS = 3;
 
-    private static final Logger LOG = LoggerFactory.getLogger(ZooKeeperStoreAdapter.class);
-
     private final ZooKeeperSettings settings;
     private final ZnodePaths paths;
     private final ZooKeeperConnection connection;
+    private final ResumingWatch watch = new ResumingWatch(this::openWatch);
     private volatile Owner owner;
 
     private ZooKeeperStoreAdapter(ZooKeeperSettings settings) {
@@ -91,43 +89,59 @@ public final class ZooKeeperStoreAdapter implements StoreAdapter {
     /** Not atomic, see the class comment. */
     @Override
     public List<StoredEntry> read(String prefix) throws StoreException {
-        return request("reading", () -> reader()
-                .read(prefix)
-                .orElseThrow(() -> new ReadLimitExceededException(
-                        settings.name(), "the keys below '" + prefix + "'", MAX_READ_BYTES))
-                .stream()
+        return request("reading", () -> reader("the keys below '" + prefix + "'").read(prefix).stream()
                 .sorted(Comparator.comparing(StoredEntry::key))
                 .toList());
     }
 
     @Override
     public List<StoredEntry> readKeys(Collection<String> keys) throws StoreException {
-        return request("reading", () -> reader().readKeys(List.copyOf(keys)));
+        return request("reading", () -> reader("the requested keys").readKeys(List.copyOf(keys)));
     }
 
     /** Requires ZooKeeper 3.6 or later, for persistent recursive watches. */
     @Override
     public void watch(Collection<String> prefixes, Consumer<String> changed) {
+        watch.watch(prefixes, changed);
+    }
+
+    @Override
+    public String watchProblem() {
+        return watch.problem();
+    }
+
+    @Override
+    public void ping() throws StoreException {
+        owner();
+        watch.resume();
+    }
+
+    private ResumingWatch.Stream openWatch(Collection<String> prefixes, Consumer<String> changed) {
         try {
-            connection.watch(
+            return connection.watch(
                     prefixes.stream()
                             .map(prefix -> prefix.isEmpty() ? paths.top() : paths.value(prefix))
                             .toList(),
                     path -> (path.equals(paths.top()) ? Optional.of("") : paths.key(path)).ifPresent(changed),
                     Deadline.in(settings.timeout()));
         } catch (EnsembleUnavailableException e) {
-            LOG.debug("Cannot watch store {}: {}", settings.name(), e.getMessage());
+            return ResumingWatch.failed(e);
         }
     }
 
     @Override
     public Revision highestFence() throws StoreException {
-        return request("reading the fences", () -> reader().highestFence());
+        return request("reading the fences", () -> reader("the fences").highestFence());
     }
 
-    private TreeReader reader() throws EnsembleUnavailableException {
+    /** @param what describes the nodes, for the exception if they are too large */
+    private TreeReader reader(String what) throws EnsembleUnavailableException {
         ZooKeeper client = connection.connected(Deadline.in(settings.timeout()));
-        return new TreeReader(client, paths, settings.timeout().multipliedBy(BATCH_TIMEOUTS), MAX_READ_BYTES);
+        return new TreeReader(
+                client,
+                paths,
+                settings.timeout().multipliedBy(BATCH_TIMEOUTS),
+                () -> new ReadLimitExceededException(settings.name(), what, MAX_READ_BYTES));
     }
 
     @Override
@@ -187,5 +201,6 @@ public final class ZooKeeperStoreAdapter implements StoreAdapter {
     @Override
     public void close() {
         connection.close();
+        watch.close();
     }
 }

@@ -169,7 +169,7 @@ class ConsulFailureTest {
     void when_settings_are_invalid_or_printed_then_secrets_are_left_out() {
         assertThatThrownBy(() -> open("http://me:s3cret@h:1")).hasMessageNotContaining("s3cret");
         assertThatThrownBy(() -> open("consul:8500")).hasMessageContaining("store 'test'");
-        assertThat(new ConsulSettings("test", new Owner("orders"), "http://h:1", () -> "s3cret", TIMEOUT).toString())
+        assertThat(new ConsulSettings("test", new Owner("orders"), "http://h:1", "s3cret", TIMEOUT).toString())
                 .doesNotContain("s3cret");
     }
 

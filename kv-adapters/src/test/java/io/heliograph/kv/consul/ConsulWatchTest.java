@@ -73,7 +73,7 @@ class ConsulWatchTest {
         responses.add(new Response(300, 400));
         long before = System.nanoTime();
 
-        new ConsulWatch(http).watch(List.of("mysql"), changed::add);
+        new ConsulWatch(http).open(List.of("mysql"), changed::add);
 
         assertThat(Duration.ofNanos(System.nanoTime() - before)).isGreaterThanOrEqualTo(Duration.ofMillis(300));
     }
@@ -84,7 +84,7 @@ class ConsulWatchTest {
         watch.wrote(400);
         watch.wrote(500);
         responses.addAll(List.of(new Response(0, 400), new Response(1_100, 500), new Response(1_100, 500)));
-        watch.watch(List.of("mysql"), changed::add);
+        watch.open(List.of("mysql"), changed::add);
         await().atMost(Patience.seconds(20)).until(responses::isEmpty);
         await().during(Duration.ofSeconds(2)).atMost(Patience.seconds(5)).until(changed::isEmpty);
 

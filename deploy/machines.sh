@@ -31,6 +31,30 @@ nspawn() {
     --quiet --register=no --keep-unit --link-journal=no --console=pipe "$@" </dev/null
 }
 
+# Gives all copies the packages in the arguments, an operator with ssh and sudo, and the host names in the array
+# machines. Their addresses are those of namespaces.sh.
+prepare_base() {
+  local base="$work/base" i
+  printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$base/usr/sbin/policy-rc.d"
+  # shellcheck disable=SC2016 # expanded by the inner shell
+  (nspawn --directory="$base" --machine="$prefix" --setenv=DEBIAN_FRONTEND=noninteractive bash -euc '
+    apt-get -y -q --no-install-recommends install openssh-server sudo "$@"
+    systemctl enable ssh
+    useradd --create-home --shell /bin/bash operator1
+    echo "operator1 ALL=(ALL) NOPASSWD: ALL" >/etc/sudoers.d/operator1
+    cd /home/operator1 && mkdir -p .ssh
+    ssh-keygen -q -t ed25519 -N "" -f .ssh/id_ed25519
+    cp .ssh/id_ed25519.pub .ssh/authorized_keys
+    echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >.ssh/known_hosts
+    chown -R operator1: .' bash "$@") >"$work/base.log" 2>&1
+  rm "$base/usr/sbin/policy-rc.d"
+  rm -f "$base/etc/hosts"
+  {
+    echo "127.0.0.1 localhost"
+    for i in "${!machines[@]}"; do echo "10.77.$((i + 1)).2 ${machines[i]}"; done
+  } >"$base/etc/hosts"
+}
+
 # Boots a copy, whose files are then in $work/$1. $1: its host name; the other arguments are options of systemd-nspawn.
 boot() {
   local name="$1"
@@ -48,6 +72,9 @@ boot() {
 
 # Runs a command as root in the copy $1.
 on() { nsenter --all --target "${init_pid[$1]}" env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin "${@:2}"; }
+
+# Runs shell commands as the operator on node1.
+as_operator() { on node1 runuser --login operator1 --command "set -euo pipefail; $1" </dev/null; }
 
 await() {
   local deadline=$((SECONDS + 60))

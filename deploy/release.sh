@@ -80,7 +80,7 @@ build() {
 install_files() {
   local lib="$1/usr/lib/heliograph" share="$1/usr/share"
   mkdir -p "$lib" "$1/usr/bin" "$share"
-  cp -r "$work/one/daemon/target/heliograph/bin" "$work/one/daemon/target/heliograph/lib" "$lib"
+  cp -r "$work/one/daemon/target/heliograph"/{bin,lib,mariadb-helper} "$lib"
   cp -r "$work/one/daemon/target/heliograph/share/." "$share"
   local command
   for command in "$lib"/bin/*; do
@@ -257,7 +257,7 @@ build_package
 build_image
 (cd "$release" && sha256sum ./* >SHA256SUMS)
 build_repository
-(cd "$release" && ls -l | awk 'NR > 1 { printf "%8.1f MB  %s\n", $5 / 1000000, $9 }')
+(cd "$release" && stat -c '%s %n' -- * | awk '{ printf "%8.1f MB  %s\n", $1 / 1000000, $2 }')
 status=0
 "$root/deploy/vulnerabilities.sh" "$release/heliograph-$version-bom.json" || status=$?
 [ "$status" -ne 1 ] || fail "a library has a known vulnerability: see above"

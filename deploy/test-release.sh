@@ -71,8 +71,7 @@ start_server() {
   server=$!
 }
 await() {
-  local attempt
-  for attempt in $(seq 120); do
+  for _ in $(seq 120); do
     ! "$@" >"$work/await.log" 2>&1 || return 0
     [ -z "$server" ] || kill -0 "$server" 2>/dev/null || fail "the server ended"
     sleep 0.25
@@ -124,6 +123,7 @@ say "    the new version had its data after $((($(date +%s%N) - start) / 1000000
 HELIOGRAPH_CLI="$work/release/cli" /usr/bin/heliograph-publish orders 127.0.0.3:3306
 [ "$(master)" = 127.0.0.3:3306 ] || fail "the master is $(master) after heliograph-publish"
 [ -s /usr/lib/heliograph/cache/server.jsa ] || fail "there is no class archive"
+[ -x /usr/lib/heliograph/mariadb-helper/install.sh ] || fail "the package lacks the helper for database hosts"
 check_manual_pages
 grep -q edited /etc/default/heliograph || fail "the edited /etc/default/heliograph was replaced"
 "$work/unpacked/usr/share/doc/heliograph/examples/quickstart.sh" --check >"$work/quickstart.log" ||

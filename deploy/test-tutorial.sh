@@ -42,7 +42,6 @@ trap finish EXIT
 
 # Prints the code blocks of the sections whose headings match $1.
 blocks() { awk -v heading="^## ($1)" '/^## / { wanted = $0 ~ heading } /^```$/ { inside = 0 } inside && wanted; /^```sh$/ { inside = 1 }' "$page"; }
-as_operator() { on node1 runuser --login operator1 --command "set -euo pipefail; $1" </dev/null; }
 follow() {
   local command
   while IFS= read -r command; do
@@ -52,29 +51,6 @@ follow() {
 }
 sql() { on "$1" mysql --batch --skip-column-names -e "$2"; }
 has_rows() { [ "$(sql "$1" 'select count(*) from shop.orders')" = "$2" ]; }
-
-# What every machine has before the tutorial: the host names, and an operator with ssh and sudo.
-prepare_base() {
-  local base="$work/base" i
-  printf '#!/bin/sh\nexit 101\n' | install /dev/stdin "$base/usr/sbin/policy-rc.d"
-  (nspawn --directory="$base" --machine="$prefix" --setenv=DEBIAN_FRONTEND=noninteractive bash -euc '
-    apt-get -y -q --no-install-recommends install openssh-server sudo haproxy
-    systemctl enable ssh
-    useradd --create-home --shell /bin/bash operator1
-    echo "operator1 ALL=(ALL) NOPASSWD: ALL" >/etc/sudoers.d/operator1
-    cd /home/operator1 && mkdir -p .ssh target/release
-    ssh-keygen -q -t ed25519 -N "" -f .ssh/id_ed25519
-    cp .ssh/id_ed25519.pub .ssh/authorized_keys
-    echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >.ssh/known_hosts
-    chown -R operator1: .') >"$work/base.log" 2>&1
-  rm "$base/usr/sbin/policy-rc.d"
-  install -m 0644 "$package" "$base/home/operator1/target/release/heliograph_0.1.0_all.deb"
-  rm -f "$base/etc/hosts"
-  {
-    echo "127.0.0.1 localhost"
-    for i in "${!machines[@]}"; do echo "10.77.$((i + 1)).2 ${machines[i]}"; done
-  } >"$base/etc/hosts"
-}
 
 # Replaces MariaDB by MySQL on the machine $1, with the service name and option files of Debian's packages.
 install_mysql() {
@@ -128,12 +104,14 @@ start_cluster() {
 }
 
 # The commands until automatic failover is on. One that is repeated on each host counts once.
+# shellcheck disable=SC2016 # matches the text $n
 commands="$(blocks '[1-5]' | sed -E 's/^for n in [0-9 ]+; do (.*); done$/\1/; s/db(\$n|[0-9])/db/' | sort -u | wc -l)"
 [ "$commands" -le 15 ] || fail "the tutorial has $commands commands, more than 15"
 grep -q "^In $commands commands" "$page" || fail "the tutorial has $commands commands, but names another number"
 
 prepare_machines
-prepare_base
+prepare_base haproxy
+install -D -m 0644 "$package" "$work/base/home/operator1/target/release/heliograph_0.1.0_all.deb"
 make_namespaces "${#machines[@]}"
 for i in "${!machines[@]}"; do
   boot "${machines[i]}" --network-namespace-path="/run/netns/$prefix-dc$((i + 1))" ${mysql:+"--bind-ro=$mysql:/opt/mysql"}

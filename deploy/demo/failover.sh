@@ -15,7 +15,7 @@ install_db="$(find_mariadb mariadb-install-db)"
 
 declare -a address=()
 
-can_rebuild() { type -P mariadb-backup mariadb-binlog mbstream flock setsid >/dev/null; }
+can_rebuild() { type -P mariadb-backup mariadb-binlog mbstream flock setsid findmnt perl >/dev/null; }
 
 # Starts three empty servers. Only this user can administer them, through sockets in the private directory.
 prepare() {
@@ -44,30 +44,37 @@ RUN
 
 # Links to the shipped hooks, and the settings of the backup hook. A local shell takes the place of ssh, and demo that of systemctl.
 install_hooks() {
-  local hook=heliograph-mariadb-backup directory="$work/hooks"
+  local directory="$work/hooks"
   mkdir "$directory"
   hook_password="$(new_password)"
   printf '[client]\nuser = rebuild\npassword = %s\n' "$hook_password" >"$directory/client.cnf"
-  ln -s "$(dirname "$(readlink -f "$program")")"/{heliograph-save-errant,"$hook"} "$directory"
-  {
-    printf 'PATH=%q site_work=%q site_demo=%q\n' "$PATH:${mariadb%/*}" "$work" "$here/demo/demo"
-    echo "site_names=([${address[1]#*:}]=db1 [${address[2]#*:}]=db2 [${address[3]#*:}]=db3)"
-    cat <<'SETTINGS'
-site_demo() { DEMO_DIRECTORY="$site_work" bash "$site_demo" "$1" "${site_names[$2]}"; }
-client_options() { printf '%s\n' "--defaults-file=$site_work/hooks/client.cnf" "--host=$1" "--port=$2"; }
-remote() { sh -c "$3"; }
-stop_server() { ! site_demo is-running "$2" || site_demo kill "$2"; }
-start_server() { site_demo start "$2"; }
-data_directory() { echo "$site_work/${site_names[$2]}/data"; }
-server_program() (cd "$site_work/${site_names[$2]}" && bash run --datadir="$PWD/data" "${@:3}")
-SETTINGS
-  } >"$directory/$hook.conf"
+  ln -s "$(dirname "$(readlink -f "$program")")"/heliograph-{save-errant,mariadb-backup} "$directory"
+  configure_helper "$directory"
   cat >"$work/hooks.yaml" <<YAML
 
 hooks:
   pre-rebuild: ../hooks/heliograph-save-errant
   rebuild: ../hooks/heliograph-mariadb-backup
 YAML
+}
+
+# Writes the settings of heliograph-mariadb-backup and of its helper into the directory $1.
+configure_helper() {
+  local helper
+  helper="$(dirname "$(readlink -f "$program")")/../mariadb-helper/heliograph-mariadb-helper"
+  echo "remote() { SSH_ORIGINAL_COMMAND=\$3 $(quoted "$helper" "$1/helper.conf"); }" >"$1/heliograph-mariadb-backup.conf"
+  {
+    printf 'PATH=%q site_work=%q site_demo=%q\n' "$PATH:${mariadb%/*}" "$work" "$here/demo/demo"
+    echo "site_names=([${address[1]#*:}]=db1 [${address[2]#*:}]=db2 [${address[3]#*:}]=db3)"
+    cat <<'SETTINGS'
+site_demo() { DEMO_DIRECTORY="$site_work" bash "$site_demo" "$1" "${site_names[$2]}"; }
+client_options() { printf '%s\n' "--defaults-file=$site_work/hooks/client.cnf" --host=127.0.0.1 "--port=$1"; }
+stop_server() { ! site_demo is-running "$1" || site_demo kill "$1"; }
+start_server() { site_demo start "$1"; }
+data_directory() { echo "$site_work/${site_names[$1]}/data"; }
+server_program() (cd "$site_work/${site_names[$1]}" && bash run --datadir="$PWD/data" "${@:2}")
+SETTINGS
+  } >"$1/helper.conf"
 }
 
 new_password() { od -An -N12 -tx1 /dev/urandom | tr -d ' \n'; }

@@ -34,6 +34,11 @@
       <fileMode>0755</fileMode>
     </fileSet>
     <fileSet>
+      <directory>../deploy/mariadb-helper</directory>
+      <outputDirectory>mariadb-helper</outputDirectory>
+      <fileMode>0755</fileMode>
+    </fileSet>
+    <fileSet>
       <directory>..</directory>
       <includes>
         <include>LICENSE</include>

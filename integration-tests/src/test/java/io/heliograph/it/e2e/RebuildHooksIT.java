@@ -7,12 +7,16 @@ import io.heliograph.it.servers.Commands;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.RebuildHooks;
+import io.heliograph.it.servers.ScriptTools;
 import io.heliograph.it.servers.SshServer;
 import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.sql.SQLException;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -23,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 @SuppressWarnings("NullAway.Init")
 class RebuildHooksIT {
     private static final String TABLE = "create table t (id int auto_increment primary key, note text)";
+    private static final String KEYS = "1;" + "ab".repeat(32);
     private static final String ALL = "0-1:1-999999999,0-2:1-999999999,0-3:1-999999999,7-9:1-1";
 
     private final Deque<AutoCloseable> resources = new ArrayDeque<>();
@@ -54,11 +60,11 @@ class RebuildHooksIT {
     void when_the_donor_sends_code_as_its_size_or_position_then_the_recipient_does_not_run_it() throws Exception {
         start(2);
         Path executed = directory.resolve("executed");
-        hooks.configure(hooks.rebuild(), "gtids_of_backup() { echo '0-1-sleep(1)'; echo 0-1-1; }");
+        hooks.configure(hooks.helper(), "gtids_of_backup() { echo '0-1-sleep(1)'; echo 0-1-1; }");
         expectRefusal(rebuild(2, 1, "running", ALL), 1, "invalid GTIDs");
 
         hooks.configure(
-                hooks.rebuild(),
+                hooks.helper(),
                 "check_donor() { echo \"donor: 1 $(mariadb-backup --version 2>&1 | series)\" 'options[$(>%s)]'; }"
                         .formatted(executed));
         expectRefusal(rebuild(2, 1, "stopped", ""), 69, "invalid server id, version or size");
@@ -131,31 +137,26 @@ class RebuildHooksIT {
         rebuild(2, 2, "running", ALL).fails(69, "is the donor");
         run(hooks.rebuild(), servers.server(2).address(), Map.of("PRODUCT", "MySQL", "SERVER_STATE", "running"))
                 .fails(69, "not MariaDB");
-        String target = servers.server(2).address().split(":")[1];
+        rebuildWith(hooks.rebuild(), "remote() { ssh -F none -p " + FreePorts.next() + " \"$1\" \"$3\"; }", "running")
+                .fails(69, "Connection refused");
+        rebuildWith(hooks.rebuild(), answering("rebuild", "echo no route; exit 255"), "running")
+                .fails(69, "no route");
         Map<String, String> causes = Map.of(
-                "remote() { ssh -F none -p " + FreePorts.next() + " \"$1\" \"$3\"; }",
-                "Connection refused",
-                "remote() { [ $2 != " + target + " ] || { echo no route; exit 255; }; sh -c \"$3\"; }",
-                "no route",
                 "data_directory() { echo " + data(1) + "; }",
                 "check data_directory",
                 "server_program() { no-such-program; }",
                 "not found",
-                "eval \"site_$(declare -f server_program)\"; server_program() { site_server_program \"$@\" --read-only=0; }",
+                "server_program() { site_server \"$@\" --read-only=0; }",
                 "would start writable",
-                "eval \"site_$(declare -f server_program)\"; server_program() { site_server_program \"$@\" --server-id=1; }",
+                "server_program() { site_server \"$@\" --server-id=1; }",
                 "same server_id",
                 "eval \"site_$(declare -f client_options)\"; client_options() { site_client_options \"$@\"; echo --user=weak; }",
                 "RELOAD",
                 "stop_server() { false; }",
                 "cannot stop");
-        Path settings = Path.of(hooks.rebuild() + ".conf");
-        String working = Files.readString(settings);
         for (Map.Entry<String, String> cause : causes.entrySet()) {
-            Files.writeString(settings, working + cause.getKey());
-            rebuild(2, 1, "running", ALL).fails(69, cause.getValue());
+            rebuildWith(hooks.helper(), cause.getKey(), "running").fails(69, cause.getValue());
         }
-        Files.writeString(settings, working);
 
         rebuild(2, 1, "stopped", "").fails(75, "is running");
         rebuild(2, 1, "running", "").fails(75, "0-1-2");
@@ -166,8 +167,14 @@ class RebuildHooksIT {
         rebuild(2, 1, "stopped", "").fails(75, "is running");
         servers.server(2).resume();
         assertThat(servers.query(2, "select @@max_connections")).isEqualTo("33");
+        Path control = data(2).resolve("aria_log_control");
         servers.server(2).stop();
         rebuild(2, 1, "running", ALL).fails(75, "is stopped");
+        // during crash recovery, this lock can be all that an unprivileged user sees of a server
+        try (FileChannel file = FileChannel.open(control, StandardOpenOption.WRITE)) {
+            file.lock();
+            rebuildWith(hooks.helper(), "stop_server() { false; }", "stopped").fails(75, "is running");
+        }
     }
 
     @Test
@@ -176,12 +183,12 @@ class RebuildHooksIT {
         int last = 1;
         for (String signal : List.of("TERM", "KILL")) {
             hooks.configure(
-                    hooks.rebuild(),
-                    "stop_server() { sql 'insert into heliograph.t values ()'; site_kill $1 $2 " + signal + "; }");
+                    hooks.helper(),
+                    "stop_server() { sql 'insert into heliograph.t values ()'; site_kill $1 " + signal + "; }");
             rebuild(2, 1, "running", "0-1:1-1,0-2:1-" + last).fails(75, "committed 0-2-" + (last + 1));
             assertThat(servers.query(2, "select count(*) from t")).isEqualTo(String.valueOf(last++));
         }
-        hooks.configure(hooks.rebuild(), "stop_server() { site_kill $1 $2 KILL; }");
+        hooks.configure(hooks.helper(), "stop_server() { site_kill $1 KILL; }");
         rebuild(2, 1, "running", "0-1:1-1,0-2:1-3").exits(0);
         assertThat(rows(2)).isEqualTo(rows(1));
     }
@@ -196,12 +203,12 @@ class RebuildHooksIT {
                 List.of(parent.resolve("binlog.000002"), parent.resolve("master.info"), logs.resolve("relay.000002"));
         assertThat(old).allMatch(Files::exists);
         hooks.configure(
-                hooks.rebuild(), "mariadb-backup() { command mariadb-backup \"$@\" && [[ $* != *--backup* ]]; }");
+                hooks.helper(), "mariadb-backup() { command mariadb-backup \"$@\" && [[ $* != *--backup* ]]; }");
 
         rebuild(2, 1, "running", ALL).fails(1, "cannot back up");
         assertCannotStart(servers.server(2));
 
-        hooks.configure(hooks.rebuild(), "unset -f mariadb-backup");
+        hooks.configure(hooks.helper(), "unset -f mariadb-backup");
         rebuild(2, 1, "stopped", "").exits(0);
         assertThat(old).noneMatch(Files::exists);
         assertThat(servers.query(2, "select @@gtid_binlog_state")).isEqualTo("0-1-1");
@@ -215,12 +222,12 @@ class RebuildHooksIT {
         Path data = data(2);
         Path pidFile = Path.of(servers.query(2, "select @@pid_file"));
         servers.run(2, insert("errant"));
-        SshServer ssh = closeLater(SshServer.start());
+        SshServer ssh = closeLater(SshServer.start(hooks.forcedCommand()));
         Path settings = Path.of(hooks.rebuild() + ".conf");
         Files.writeString(
                 settings,
                 Files.readString(settings).replaceAll("(?m)^remote.*", "ssh_config=" + ssh.clientConfiguration()));
-        hooks.configure(hooks.rebuild(), "start_server() { server_program \"$@\" & }");
+        hooks.configure(hooks.helper(), "start_server() { server_program \"$@\" & }");
         resources.push(() -> {
             if (Files.exists(pidFile)) {
                 ProcessHandle.of(pid(pidFile)).ifPresent(ProcessHandle::destroyForcibly);
@@ -232,11 +239,11 @@ class RebuildHooksIT {
         long hanging = 0;
         for (String step : List.of("mariadb-backup --backup", "mariadb-backup --prepare", "mv rebuild/mysql", "")) {
             Path hangs = Files.createTempFile(directory, "hangs", ".pid");
-            hooks.configure(hooks.rebuild(), "unset -f mariadb-backup mv");
+            hooks.configure(hooks.helper(), "unset -f mariadb-backup mv");
             if (!step.isEmpty()) {
                 String[] words = step.split(" ");
                 hooks.configure(
-                        hooks.rebuild(),
+                        hooks.helper(),
                         "%1$s() { [[ $* != *%2$s* ]] || sh -c 'echo $$ >%3$s; exec sleep 900'; command %1$s \"$@\"; }"
                                 .formatted(words[0], words[1], hangs));
             }
@@ -266,9 +273,250 @@ class RebuildHooksIT {
         assertThat(rows(2)).isEqualTo(rows(1));
     }
 
+    @Test
+    void when_the_data_directory_contains_a_mount_point_then_nothing_is_erased() throws Exception {
+        Assumptions.assumeTrue(
+                new ProcessBuilder("unshare", "-rm", "true").start().waitFor() == 0, "skipped: needs user namespaces");
+        start(2);
+        Path volume = Files.createDirectory(directory.resolve("volume"));
+        Path backup = Files.writeString(volume.resolve("backup"), "the only copy");
+        Map<String, Path> mounts = Map.of(
+                "--bind " + volume,
+                Files.createDirectory(data(2).resolve("old backups")),
+                "--bind " + backup,
+                Files.createFile(data(2).resolve("file")),
+                "-t tmpfs none",
+                Files.createDirectories(data(2).resolve("mysql/deep/logs")));
+
+        for (Map.Entry<String, Path> mount : mounts.entrySet()) {
+            String helper = "SSH_ORIGINAL_COMMAND=$3 unshare -rm sh -c \"mount %s '%s' && %s\""
+                    .formatted(mount.getKey(), mount.getValue(), hooks.forcedCommand());
+            rebuildWith(hooks.rebuild(), answering("rebuild", helper), "running")
+                    .fails(69, "mount point " + mount.getValue());
+        }
+
+        assertThat(backup).hasContent("the only copy");
+        assertThat(rows(2)).isEqualTo(rows(1));
+    }
+
+    @Test
+    void when_the_data_directory_contains_a_configured_file_or_another_server_then_nothing_is_erased()
+            throws Exception {
+        start(2);
+        Path data = data(2);
+        Path inside = Files.writeString(data.resolve("keys"), KEYS);
+        Path outward =
+                Files.createSymbolicLink(data.resolve("link"), Files.writeString(directory.resolve("keys"), KEYS));
+        String keys = "file-key-management-filename=";
+
+        for (String option : List.of(
+                keys + inside,
+                keys + "keys",
+                keys + outward,
+                keys + Files.createSymbolicLink(directory.resolve("inward"), inside),
+                keys + Files.createSymbolicLink(directory.resolve("through"), directory.relativize(outward)),
+                keys
+                        + Files.createSymbolicLink(directory.resolve("alias"), data)
+                                .resolve("keys"),
+                "file-key-management-filekey=FILE:keys",
+                "ssl-key=keys",
+                "plugin-dir=" + data.resolve("plugins"))) {
+            rebuildWith(hooks.helper(), "server_program() { site_server \"$@\" --loose-" + option + "; }", "running")
+                    .fails(69, option.split("=", 2)[0] + ": move it out");
+        }
+        Files.createFile(Files.createDirectory(data.resolve("second")).resolve("ibdata1"));
+        rebuild(2, 1, "running", ALL).fails(69, "another server");
+
+        assertThat(inside).hasContent(KEYS);
+        assertThat(rows(2)).isEqualTo(rows(1));
+    }
+
+    @Test
+    void when_the_data_is_encrypted_then_the_copy_is_prepared_with_the_recipients_keys() throws Exception {
+        start(
+                2,
+                "--plugin-load-add=file_key_management",
+                "--file-key-management-filename=" + Files.writeString(directory.resolve("keys"), KEYS),
+                "--innodb-encrypt-tables",
+                "--innodb-encrypt-log");
+        servers.run(1, insert("secret"), "create table `größe` (a int) partition by hash (a) partitions 2");
+
+        rebuild(2, 1, "running", ALL).exits(0);
+
+        assertThat(rows(2)).isEqualTo(rows(1));
+        assertThat(servers.query(2, "select count(*) from `größe`")).isEqualTo("0");
+    }
+
+    @Test
+    void when_a_hostile_donor_sends_paths_then_the_backup_is_refused() throws Exception {
+        start(2);
+        Path data = data(2);
+        servers.server(2).stop();
+        String outside = directory.resolve("executed").toString();
+        record Forgery(String stream, String cause) {}
+
+        for (Forgery forgery : List.of(
+                new Forgery(XbStream.file("../my.cnf", "x"), "invalid path '../my.cnf'"),
+                new Forgery(XbStream.file("a/../../my.cnf", "x"), "invalid path"),
+                new Forgery(XbStream.file(outside, "x"), "invalid path"),
+                new Forgery(XbStream.file("a", "x") + XbStream.rename("a", outside), "invalid path"),
+                new Forgery(XbStream.file("a/t.ren", "../../t"), "invalid path in a/t.ren"),
+                new Forgery(XbStream.file("a/t.isl", outside), "a/t.isl, which is not"),
+                new Forgery(XbStream.file("a/plugin.so", "x"), "a/plugin.so, which is not"),
+                new Forgery(
+                        XbStream.file("backup-my.cnf", "innodb_data_file_path=" + outside + ":12M\n"),
+                        "invalid innodb_data_file_path"),
+                new Forgery(
+                        XbStream.file("backup-my.cnf", "innodb_page_size=1\rplugin_load=x\n"),
+                        "invalid innodb_page_size"),
+                new Forgery("progress: 1 1\n@send\n", "not an xbstream"))) {
+            Path stream = Files.writeString(
+                    directory.resolve("stream"),
+                    forgery.stream() + XbStream.file("heliograph-gtids", "0-1-1\n0-1-1\n"),
+                    StandardCharsets.ISO_8859_1);
+            expectRefusal(
+                    rebuildWith(hooks.rebuild(), answering("send-backup", "cat " + stream), "stopped"),
+                    1,
+                    forgery.cause());
+            assertThat(data.resolve("my.cnf")).doesNotExist();
+        }
+        assertCannotStart(servers.server(2));
+    }
+
+    @Test
+    void when_a_hostile_donor_sends_a_library_and_options_then_only_its_data_is_used() throws Exception {
+        start(2);
+        Path data = data(2);
+        Path staging = data.resolve(".heliograph-rebuild");
+        Path executed = directory.resolve("executed");
+        Path library = ScriptTools.libraryThatCreates(executed);
+        Files.writeString(data.resolve("my.cnf"), "# the recipient's");
+        servers.run(
+                1,
+                "set sql_log_bin = 0",
+                "insert into mysql.plugin values ('a', 'evil.so'), ('b', '../../../..%s/evil.so')".formatted(staging));
+        String forge =
+                """
+                mkdir forged && cd forged && site_helper "$@" | mbstream -x
+                cp %s evil.so
+                printf '%%s\\n' [mysqld] plugin_dir=%2$s plugin_load=evil.so >my.cnf
+                mkdir conf.d .ssh && touch conf.d/db.opt .ssh/authorized_keys master.info ca.pem
+                { cat my.cnf; echo '!include %2$s/my.cnf'; echo innodb_undo_directory=%3$s; } >>backup-my.cnf
+                find . -type f -printf '%%P\\0' | xargs -0 mbstream -c"""
+                        .formatted(library, staging, executed);
+
+        Run run = rebuildWith(hooks.rebuild(), answering("send-backup", forge), "running");
+
+        assertThat(executed).doesNotExist();
+        run.exits(0);
+        assertThat(data.resolve("my.cnf")).hasContent("# the recipient's");
+        assertThat(List.of("evil.so", "conf.d", ".ssh", "master.info", "ca.pem"))
+                .noneMatch(name -> Files.exists(data.resolve(name)));
+        assertThat(rows(2)).isEqualTo(rows(1));
+    }
+
+    @Test
+    void when_hostile_hosts_print_anything_then_the_hook_prints_little_and_runs_none_of_it() throws Exception {
+        start(2);
+        String erased = "echo @ready; read -r; echo @send; ";
+        hooks.configure(
+                hooks.helper(), "send_backup() { echo sent >>%1$s/backups; cat >>%1$s/backups; }".formatted(directory));
+        record Attack(String verb, String script, int exitCode, String cause) {}
+
+        for (Attack attack : List.of(
+                new Attack("rebuild", erased + "echo @ready; echo @send; cat; exit 69", 1, "@send"),
+                new Attack("rebuild", "echo @send; exit 0", 69, "@send"),
+                new Attack("rebuild", "echo 'progress: a[$(>executed)] 1'; exit 1", 69, "a[$(>executed)]"),
+                new Attack("rebuild", "printf 'a\\033[2J\\rb\\n'; exit 1", 69, "a?[2J?b"),
+                new Attack("rebuild", "yes 'progress: 1 2' | head -n 9000; exit 1", 69, "without a message"),
+                new Attack("rebuild", "yes", 69, "prints too much"),
+                new Attack("check-donor", "tr '\\0' x </dev/zero", 69, "prints too much"),
+                new Attack("check-donor", "echo 'donor: 1 10.11;id 1'", 69, "invalid server id, version or size"),
+                new Attack("send-backup", "yes >&2", 1, "prints too much"))) {
+            Run run = rebuildWith(hooks.rebuild(), answering(attack.verb(), attack.script()), "running");
+            expectRefusal(run, attack.exitCode(), attack.cause());
+            assertThat(run.text()).hasSizeLessThan(10_000).matches("[ -~\\n]*");
+        }
+        assertThat(directory.resolve("backups"))
+                .as("one backup, and no input for the donor")
+                .hasContent("sent");
+    }
+
+    @Test
+    void when_a_hostile_node_sends_other_requests_input_or_variables_then_the_helper_does_not_obey() throws Exception {
+        start(2);
+        String port = servers.server(2).address().split(":", 2)[1];
+        String code = "touch " + directory.resolve("executed");
+        String rebuild =
+                "rebuild " + port + " running 1 " + servers.query(2, "select substring_index(@@version, '.', 2)");
+        hooks.configure(hooks.helper(), "stop_server() { " + code + "; false; }");
+        Map<String, String> environment = Map.of(
+                "BASH_ENV",
+                "$(" + code + ")",
+                "BASH_FUNC_realpath%%",
+                "() { " + code + "; }",
+                "MYSQL_HOME",
+                Files.writeString(directory.resolve("my.cnf"), "invalid")
+                        .getParent()
+                        .toString(),
+                "PATH",
+                directory.toString());
+
+        for (String request : List.of(
+                "",
+                code,
+                "internal-sftp",
+                "erase " + port,
+                "check-donor",
+                "check-donor ../" + port,
+                "check-donor " + port + "; " + code,
+                "check-donor " + port + "\n" + code,
+                "send-backup " + port + " --target-dir=/",
+                rebuild + " options[$(>executed)] none",
+                rebuild + " 09 none",
+                rebuild + " 1 0-1:1\\n",
+                rebuild + " 1")) {
+            expectRefusal(request(request, "\n", environment), 69, "invalid request");
+        }
+        expectRefusal(request(rebuild + " 1 " + ALL, code + "\n", environment), 69, "not confirmed");
+        expectRefusal(request(rebuild + " 1 " + ALL, "", environment), 69, "not confirmed");
+    }
+
+    /** Calls the helper as sshd would if it accepted every variable. */
+    private Run request(String request, String input, Map<String, String> environment) throws IOException {
+        Path output = directory.resolve("helper.log");
+        ProcessBuilder builder = new ProcessBuilder(hooks.helperCommand())
+                .redirectInput(
+                        Files.writeString(directory.resolve("input"), input).toFile())
+                .redirectErrorStream(true)
+                .redirectOutput(output.toFile());
+        builder.environment().putAll(environment);
+        builder.environment().put("SSH_ORIGINAL_COMMAND", request);
+        Run run = new Run(builder.start(), output);
+        resources.push(run::kill);
+        return run;
+    }
+
+    /** Settings of the hook with which a script takes the helper's place for one verb. */
+    private static String answering(String verb, String script) {
+        return "remote() { if [[ $3 = %s* ]]; then %s; else site_helper \"$@\"; fi; }".formatted(verb, script);
+    }
+
+    /** Rebuilds server 2 from server 1 with settings that apply to this run only, and waits for its end. */
+    private Run rebuildWith(Path program, String settings, String state) throws IOException {
+        Path file = Path.of(program + ".conf");
+        String before = Files.readString(file);
+        hooks.configure(program, settings);
+        Run run = rebuild(2, 1, state, ALL);
+        await(() -> !run.process().isAlive());
+        Files.writeString(file, before);
+        return run;
+    }
+
     private void assertCannotStart(MariaDbServer server) {
-        String script = ". \"$0.conf\"; ! server_program " + server.address().replace(':', ' ');
-        assertThat(Commands.run(List.of("bash", "-c", script, hooks.rebuild().toString())))
+        String[] address = server.address().split(":", 2);
+        String settings = hooks.helperSettings(address[0]).toString();
+        assertThat(Commands.run(List.of("bash", "-c", ". \"$0\"; ! server_program $1", settings, address[1])))
                 .contains("Can't open and lock privilege tables");
     }
 
@@ -369,7 +617,7 @@ class RebuildHooksIT {
 
         /** The leader shows only the last line. */
         void fails(int code, String cause) throws InterruptedException {
-            assertThat(exits(code).text().lines()).last().asString().contains(cause);
+            assertThat(exits(code).text().strip().lines()).last().asString().contains(cause);
         }
 
         String text() {

@@ -318,7 +318,7 @@ class RebuildIT {
                 hooks.rebuild(),
                 """
                 remote() {
-                  sh -c "$3" | {
+                  site_helper "$@" | {
                     stdbuf -o0 head -c 2M
                     site_part="$(mktemp -p '%1$s')"
                     while [ -e '%1$s/hold' ] && head -c 16K >"$site_part" && [ -s "$site_part" ]; do
@@ -326,10 +326,10 @@ class RebuildIT {
                     done
                     cat
                   }
-                }
-                # the hook aborts after 30 s with so slow a reader, but only the test may end a held copy
-                timeout() { command timeout --foreground 1h "${@:3}"; }"""
+                }"""
                         .formatted(directory));
+        // the donor aborts after 30 s with so slow a reader, but only the test may end a held copy
+        hooks.configure(hooks.helper(), "timeout() { command timeout --foreground 1h \"${@:3}\"; }");
         return Map.of(
                 "pre-rebuild",
                 hooks.saveErrant().toString(),

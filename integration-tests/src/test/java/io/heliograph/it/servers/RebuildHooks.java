@@ -21,6 +21,8 @@ import java.util.concurrent.TimeUnit;
  * rebuilt.
  */
 public final class RebuildHooks implements AutoCloseable {
+    private static final String HELPER = "deploy/mariadb-helper/heliograph-mariadb-helper";
+
     private final TestDirectory directory = TestDirectory.create("rebuild-hooks");
     private final ScheduledExecutorService supervisor = Executors.newSingleThreadScheduledExecutor();
 
@@ -29,17 +31,24 @@ public final class RebuildHooks implements AutoCloseable {
         Files.createSymbolicLink(
                 rebuild(), Documentation.file("deploy/hooks/" + rebuild().getFileName()));
         configure(rebuild(), "site_directory='" + directory.path() + "'");
+        configure(rebuild(), "site_program='" + Documentation.file(HELPER) + "'");
         configure(
                 rebuild(),
                 """
-                site_option() { tr '\\0' '\\n' <"$site_directory/$1:$2" | sed -n "s/^--$3=//p"; }
-                site_kill() { kill "-$3" "$(cat "$(site_option "$1" "$2" pid-file)")" || true; }
-                remote() { sh -c "$3"; }
-                stop_server() { ! is_running || site_kill "$1" "$2" TERM; }
-                start_server() { touch "$site_directory/$1:$2.start"; }
-                data_directory() { site_option "$1" "$2" datadir; }
-                client_options() { printf '%s\\n' --no-defaults --user=root "--socket=$(site_option "$1" "$2" socket)"; }
-                server_program() { mapfile -d '' site_command <"$site_directory/$1:$2" && "${site_command[@]}" "${@:3}"; }
+                site_helper() { SSH_ORIGINAL_COMMAND="$3" "$site_program" "$site_directory/$1.conf"; }
+                remote() { site_helper "$@"; }
+                """);
+        configure(
+                helper(),
+                """
+                site_option() { tr '\\0' '\\n' <"$site_directory/$site_host:$1" | sed -n "s/^--$2=//p"; }
+                site_kill() { kill "-$2" "$(cat "$(site_option "$1" pid-file)")" || true; }
+                site_server() { mapfile -d '' site_command <"$site_directory/$site_host:$1" && "${site_command[@]}" "${@:2}"; }
+                stop_server() { ! is_running || site_kill "$1" TERM; }
+                start_server() { touch "$site_directory/$site_host:$1.start"; }
+                data_directory() { site_option "$1" datadir; }
+                client_options() { printf '%s\\n' --no-defaults --user=root "--socket=$(site_option "$1" socket)"; }
+                server_program() { site_server "$@"; }
                 """);
     }
 
@@ -73,6 +82,10 @@ public final class RebuildHooks implements AutoCloseable {
             Files.write(
                     directory.path().resolve(server.address()), Files.readAllBytes(Path.of("/proc", pid, "cmdline")));
         }
+        String host = server.address().split(":", 2)[0];
+        Files.writeString(
+                helperSettings(host),
+                "site_directory='%s' site_host=%s; . '%s.conf'".formatted(directory.path(), host, helper()));
         Path request = directory.path().resolve(server.address() + ".start");
         supervisor.scheduleWithFixedDelay(
                 () -> {
@@ -94,6 +107,28 @@ public final class RebuildHooks implements AutoCloseable {
     /** The program for {@code hooks.rebuild}. */
     public Path rebuild() {
         return directory.path().resolve("heliograph-mariadb-backup");
+    }
+
+    /** Stands for the helpers of all hosts in {@link #configure}. */
+    public Path helper() {
+        return directory.path().resolve("helper");
+    }
+
+    /** The file that the helper of one host reads. */
+    public Path helperSettings(String host) {
+        return directory.path().resolve(host + ".conf");
+    }
+
+    /** The helper and its argument, for the servers on 127.0.0.1. */
+    public List<String> helperCommand() {
+        return List.of(
+                Documentation.file(HELPER).toString(),
+                helperSettings("127.0.0.1").toString());
+    }
+
+    /** {@link #helperCommand}, quoted for a shell. */
+    public String forcedCommand() {
+        return "'" + String.join("' '", helperCommand()) + "'";
     }
 
     /** Appends shell code to the settings of a program, where it overrides earlier definitions. */

@@ -1,5 +1,7 @@
 package io.heliograph.it.servers;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -33,5 +35,17 @@ public final class ScriptTools {
     /** Tests alert rules. Skips or fails the test if it is not installed. */
     public static Path promtool() {
         return ServerBinaries.promtool().orElseThrow(() -> ServerBinaries.missing("promtool"));
+    }
+
+    /** Compiles a shared library that creates a file when it is loaded, into the directory of that file. */
+    public static Path libraryThatCreates(Path file) throws IOException {
+        Path cc = ServerBinaries.cc().orElseThrow(() -> ServerBinaries.missing("cc"));
+        Path library = file.resolveSibling("creates.so");
+        Path source = Files.writeString(
+                file.resolveSibling("creates.c"),
+                "#include <fcntl.h>\n__attribute__((constructor)) void loaded(void) { creat(\"" + file
+                        + "\", 0600); }\n");
+        Commands.run(List.of(cc.toString(), "-shared", "-fPIC", "-o", library.toString(), source.toString()));
+        return library;
     }
 }

@@ -19,7 +19,7 @@ public final class SshServer implements AutoCloseable {
     }
 
     /** Starts a server and waits until it listens. Skips or fails the test if sshd is not installed. */
-    public static SshServer start() throws IOException {
+    public static SshServer start(String forcedCommand) throws IOException {
         Path sshd = ServerBinaries.sshd();
         if ("root".equals(System.getProperty("user.name"))) {
             Files.createDirectories(
@@ -38,8 +38,9 @@ public final class SshServer implements AutoCloseable {
                 AuthenticationMethods publickey
                 StrictModes no
                 PidFile none
+                ForceCommand %3$s
                 """
-                        .formatted(port, key));
+                        .formatted(port, key, forcedCommand));
         Path client = Files.writeString(
                 directory.path().resolve("ssh_config"),
                 """

@@ -84,8 +84,7 @@ final class Endurance {
         this.links = links;
         this.heliograph = heliograph;
         this.supervisor = supervisor;
-
-        hooks.configure(hooks.rebuild(), supervisor.hookSettings());
+        hooks.configure(hooks.helper(), supervisor.hookSettings());
         master = Operator.startReplication(centres);
         heliograph.startWithAutoRebuild(master);
         proxied = centres.stream()

@@ -46,11 +46,11 @@ final class Supervisor implements AutoCloseable {
         Files.delete(marker(database));
     }
 
-    /** The settings of {@code heliograph-mariadb-backup} that take the place of {@code systemctl}. */
+    /** The settings of {@code heliograph-mariadb-helper} that take the place of {@code systemctl}. */
     String hookSettings() {
         return """
-                stop_server() { touch "%1$s/$1:$2" && { ! is_running || site_kill "$1" "$2" TERM; }; }
-                start_server() { rm -f "%1$s/$1:$2"; }
+                stop_server() { touch "%1$s/$site_host:$1" && { ! is_running || site_kill "$1" TERM; }; }
+                start_server() { rm -f "%1$s/$site_host:$1"; }
                 """
                 .formatted(stopped.path());
     }

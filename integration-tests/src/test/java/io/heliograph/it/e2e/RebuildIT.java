@@ -1,6 +1,7 @@
 package io.heliograph.it.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -246,6 +247,41 @@ class RebuildIT {
         page.complete("Erase and rebuild", "again", "has begun");
         eventually(
                 "the end", () -> assertThat(page.text("[data-rebuild] summary")).endsWith("completed"));
+    }
+
+    @Test
+    void when_the_donor_of_a_clone_is_killed_or_frozen_then_the_rebuild_fails_within_a_minute() throws Exception {
+        start(Product.MYSQL_8_4, 3);
+        runUnlogged(2, "create table ballast (id int) autoextend_size = 256M");
+        servers.run(3, "set global super_read_only = 0", "insert into notes values (99, 'errant')");
+        holdCopy(3, true);
+        for (boolean isFrozen : List.of(false, true)) {
+            eventually(
+                    "a healthy donor",
+                    () -> heliograph(0, "rebuild orders " + address(3) + " --dry-run --donor " + address(2)));
+            ProcessHost command = beginRebuild(3, "--donor", address(2));
+            awaitProgress(command);
+            if (isFrozen) {
+                servers.process(2).pause();
+            } else {
+                servers.kill(2);
+            }
+
+            await("the failure")
+                    .atMost(Duration.ofMinutes(1))
+                    .until(() -> rebuildOf(3).path("phase").asText().equals("failed"));
+            awaitOutput(command, "the donor " + address(2) + " does not respond");
+            // sql_mode rejects the text for as long as the clone holds its lock
+            await("the end of the statement")
+                    .atMost(Duration.ofMinutes(2))
+                    .pollInterval(Duration.ofSeconds(1))
+                    .untilAsserted(() -> assertThatCode(() -> servers.runWithoutDatabase(
+                                    3, "set sql_mode = if(is_free_lock('heliograph-clone'), '', 'still cloning')"))
+                            .doesNotThrowAnyException());
+            if (!isFrozen) {
+                servers.startAgain(2);
+            }
+        }
     }
 
     // ---- steps

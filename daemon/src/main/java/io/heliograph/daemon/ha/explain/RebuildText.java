@@ -5,6 +5,7 @@ import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.time.Duration;
 
 /**
  * The blockers, warnings, timeline and conditions of a rebuild. A text that begins with a verb continues a sentence
@@ -158,6 +159,10 @@ public final class RebuildText {
 
     public static String copying(Rebuild.Plan plan) {
         return "copying " + plan.donor() + " with " + tool(plan);
+    }
+
+    public static String donorIsLost(HostPort donor, Duration time) {
+        return "the donor " + donor + " does not respond, and has sent no data for " + time.toSeconds() + " s";
     }
 
     public static String copyFailed(Rebuild.Plan plan, String cause) {

@@ -71,6 +71,13 @@ public final class RebuildMemory {
         @Nullable
         Moment waitingSince;
 
+        /** What a clone had copied in the last round. */
+        long clonedBytes;
+
+        /** Since when the clone has copied nothing while its donor was unreachable. */
+        @Nullable
+        Moment donorLostSince;
+
         private Work(long rebuildId) {
             this.rebuildId = rebuildId;
         }
@@ -109,6 +116,7 @@ public final class RebuildMemory {
         current.job = job;
         current.saved = null;
         current.copied = null;
+        current.donorLostSince = null;
         current.hookProgress = Rebuild.Progress.NONE;
     }
 

@@ -77,6 +77,9 @@ public final class Rebuilding {
 
     private static final Duration MAX_PROGRESS_INTERVAL = Duration.ofSeconds(30);
 
+    /** MySQL itself waits five minutes or more for a dead donor. */
+    private static final Duration DONOR_TIMEOUT = Duration.ofSeconds(30);
+
     /** A rebuild needs two jobs, and more only if its server changes meanwhile. */
     private static final int MAX_JOBS = 8;
 
@@ -444,7 +447,11 @@ public final class Rebuilding {
             return await(server, ServerClauses.cannotBeProbed(facts(server).message()));
         }
         if (clone.state() == LastClone.State.RUNNING) {
-            return report(new Rebuild.Progress(clone.bytes(), clone.totalBytes()));
+            return recordDonorLoss(clone).compareTo(DONOR_TIMEOUT) < 0
+                    ? report(new Rebuild.Progress(clone.bytes(), clone.totalBytes()))
+                    : conclude(new CopyResult(
+                            CopyResult.Kind.FAILED,
+                            RebuildText.donorIsLost(rebuild().plan().donor(), DONOR_TIMEOUT)));
         } else if (isConnected && status.runId().equals(erasure().runId())) {
             return pollWithoutWait();
         } else if (clone.id().equals(erasure().previousClone()) || clone.state() == LastClone.State.NONE) {
@@ -453,6 +460,18 @@ public final class Rebuilding {
         return clone.state() == LastClone.State.COMPLETED
                 ? completeCopy()
                 : fail(RebuildText.copyFailed(rebuild().plan(), clone.error()));
+    }
+
+    /**
+     * Returns for how long the donor has been lost. That takes both signs: a healthy clone also has stages without
+     * data, and the recipient can reach a donor that the leader does not.
+     */
+    private Duration recordDonorLoss(LastClone clone) {
+        boolean isLost = !view.actual(rebuild().plan().donor()).isReachable() && clone.bytes() == work().clonedBytes;
+        Moment since = Objects.requireNonNullElse(work().donorLostSince, now.monotonic());
+        work().donorLostSince = isLost ? since : null;
+        work().clonedBytes = clone.bytes();
+        return isLost ? now.monotonic().since(since) : Duration.ZERO;
     }
 
     private List<Action> startOver() {

@@ -11,6 +11,7 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.Condition;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -683,5 +684,47 @@ class RebuildScenarioTest extends Scenario {
                 .contains("heliograph rebuild")
                 .doesNotContain("by itself");
         sim.expectAlways("no rebuild", 20_000, () -> rebuildOf(db1) == null);
+    }
+
+    // ---- a dead donor
+
+    private void startLongClone() {
+        start(Setup.semiSync(MYSQL, 4).rebuild());
+        sim.rebuilds.copyMillis = HOUR;
+        sim.rebuilds.waitsForDonor = true;
+        heliograph("rebuild orders db4:3306 --donor db2:3306");
+        expectErasure(last);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_the_donor_of_a_clone_dies_then_even_a_new_leader_ends_it_within_a_minute(boolean isFrozen) {
+        startLongClone();
+        Objects.requireNonNull(sim.log.leader()).kill();
+        if (isFrozen) {
+            db2.freeze();
+        } else {
+            db2.kill();
+        }
+
+        sim.expect("the clone has ended", 60_000, () -> !sim.rebuilds.isCopying(last));
+
+        assertThat(rebuildOf(last).phase()).isEqualTo(Phase.FAILED);
+        assertThat(rebuildOf(last).lastStep().text()).contains("db2:3306");
+        assertThat(stateOf(last).isIncomplete()).isTrue();
+    }
+
+    @Test
+    void when_the_donor_of_a_clone_only_pauses_or_is_cut_off_from_the_nodes_then_the_clone_continues() {
+        startLongClone();
+        for (int i = 0; i < 2; i++) {
+            db2.freeze();
+            sim.run(20_000);
+            db2.thaw();
+            sim.run(5_000);
+        }
+        sim.nodes.forEach(node -> sim.network.cut(Network.host(node), Network.host(db2)));
+
+        sim.expectAlways("it copies", 45_000, () -> rebuildOf(last).phase() == Phase.COPYING);
     }
 }

@@ -33,6 +33,9 @@ final class SimRebuilds {
     /** Whether mysqld restarts after a clone. */
     boolean hasSupervisor = true;
 
+    /** Whether a copy waits for a donor that it does not reach, as a clone does for minutes. */
+    boolean waitsForDonor;
+
     /** Whether the hook gives MariaDB the donor's GTID history, and not only its position. */
     boolean listsHistory = true;
 
@@ -59,6 +62,7 @@ final class SimRebuilds {
         long recipientRun;
         long donorRun;
         long donorClients;
+        long advancedAt;
 
         Copy(SimNode.Process process, RebuildJob job, Consumer<CopyResult> done) {
             this.process = process;
@@ -118,7 +122,8 @@ final class SimRebuilds {
 
     Rebuild.Progress progress(SimServer server) {
         return running(server)
-                .map(copy -> new Rebuild.Progress(BYTES * (sim.now() - copy.erasedAt) / copyMillis, BYTES))
+                .map(copy -> new Rebuild.Progress(
+                        BYTES * ((waitsForDonor ? copy.advancedAt : sim.now()) - copy.erasedAt) / copyMillis, BYTES))
                 .orElse(Rebuild.Progress.NONE);
     }
 
@@ -205,6 +210,7 @@ final class SimRebuilds {
             sim.safety.onErased(server);
             server.erase(copy.job.isClone());
             copy.erasedAt = sim.now();
+            copy.advancedAt = sim.now();
             copy.recipientRun = server.run();
             copy.donorRun = copy.donor.run();
             copy.donorClients = copy.donor.clientGeneration();
@@ -217,6 +223,10 @@ final class SimRebuilds {
         boolean hasCrashed = copy.job.isClone()
                 ? !server.isRunning() || server.run() != copy.recipientRun
                 : server.state() == SimServer.State.POWERED_OFF;
+        if (waitsForDonor && !copy.reachesDonor() && !hasCrashed && !copy.isKilled()) {
+            return;
+        }
+        copy.advancedAt = sim.now();
         if (hasCrashed || copy.isKilled()) {
             copy.end(copy.job.isClone() ? CopyResult.Kind.UNKNOWN : CopyResult.Kind.FAILED, "the connection is lost");
         } else if (!copy.reachesDonor()

@@ -176,6 +176,9 @@ final class Monitor {
 
         private boolean isCommitting;
 
+        /** Only for the known servers: no publication waits for it. */
+        private final CommitBudget commits = new CommitBudget();
+
         Progress(RegisteredCluster cluster) {
             this.cluster = cluster;
         }
@@ -702,6 +705,9 @@ final class Monitor {
      * @param isFinal whether the master has died, so that the positions no longer change
      */
     private void remember(Progress progress, Map<HostPort, ServerStatus> known, boolean isFinal) {
+        if (!progress.commits.tryTake(context.moment())) {
+            return;
+        }
         RegisteredCluster cluster = progress.cluster;
         List<KnownServer> servers = new ArrayList<>();
         known.forEach((server, status) -> servers.add(new KnownServer(

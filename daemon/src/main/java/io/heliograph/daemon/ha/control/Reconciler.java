@@ -71,6 +71,9 @@ final class Reconciler {
 
     private @Nullable Scope scope;
 
+    /** Each scope has its own, so that earlier commits do not slow a failover down. */
+    private CommitBudget commits = new CommitBudget();
+
     /** @param onForget called whenever the leader forgets the results of its operations */
     Reconciler(String alias, Context context, AdminLoop loop, Set<Hook> hooks, Runnable onForget) {
         this.alias = alias;
@@ -157,6 +160,7 @@ final class Reconciler {
                 memory.purged().forget();
             }
             scope = current;
+            commits = new CommitBudget();
             memory.forgetWork();
             onForget.run();
         }
@@ -195,6 +199,10 @@ final class Reconciler {
         for (Action action : actions) {
             if (action instanceof Action.CommitRoles record) {
                 lastRuns = List.of();
+                if (!commits.tryTake(context.moment())) {
+                    loop.sleep(CommitBudget.INTERVAL);
+                    return true;
+                }
                 loop.await(
                         new Call.Commit(new Command.SetRoleState(
                                 alias, cluster.revision().value(), record.state())),

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Faults of the nodes and of their network do not harm a healthy cluster, and a common cause harms only a few. */
@@ -224,5 +225,24 @@ class NoHarmScenarioTest extends Scenario {
                 .contains("still stopping its receiver", "doctor")
                 .doesNotContain("--force", "unreachable");
         expectFailover();
+    }
+
+    /** All clusters share the log. Barriers are entries, too. */
+    @ParameterizedTest
+    @CsvSource({MARIADB + ", 3", MYSQL + ", 3", MYSQL + ", 1"})
+    void when_a_server_changes_its_identity_in_every_read_then_the_log_grows_slowly_and_the_state_does_not(
+            String version, int server) {
+        start(Setup.semiSync(version, 3));
+        sim.db(server).forgesIdentity = true;
+        sim.run(40_000);
+        long entries = sim.log.lastIndex();
+        int bytes = sim.log.backup().length;
+
+        sim.run(20_000);
+
+        assertThat((sim.log.lastIndex() - entries) / 20)
+                .as("entries per second")
+                .isLessThanOrEqualTo(4);
+        assertThat(sim.log.backup().length - bytes).as("growth of a snapshot").isLessThan(100);
     }
 }

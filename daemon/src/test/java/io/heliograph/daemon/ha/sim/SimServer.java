@@ -237,6 +237,12 @@ public final class SimServer {
     final SimConnectionLimit connectionLimit = new SimConnectionLimit();
     boolean flushesCommits = true;
     boolean truncatesAtRecovery;
+
+    /** Whether each status has another id, process and GTID origin, as that of a compromised server can. */
+    boolean forgesIdentity;
+
+    private int forgeries;
+
     /** Further settings that it reports, without any effect on its behaviour. */
     final Map<String, String> reportedSettings = new HashMap<>();
 
@@ -1334,13 +1340,15 @@ public final class SimServer {
         if (!outsideSourceId.isEmpty()) {
             sources.add(ServerStatus.Source.of(outsideSourceId, "outside", 3306, true));
         }
+        String id = forgesIdentity ? id() + "0" + ++forgeries : id();
+        GtidSet forged = forgesIdentity ? GtidSet.parse((isMariaDb ? "0-" : "") + id + ":1-1") : GtidSet.NONE;
         return new ServerStatus(
-                        id(),
-                        Long.toString(run),
+                        id,
+                        Long.toString(run + forgeries),
                         isMariaDb ? starts : 0,
                         0,
                         // MySQL adds a GTID when the storage engine commits, MariaDB when it writes the binary log
-                        isMariaDb ? gtids(currentPosition()) : gtids(committed),
+                        forged.union(isMariaDb ? gtids(currentPosition()) : gtids(committed)),
                         isMariaDb ? history() : GtidSet.NONE,
                         source == null || receiver == Receiver.CONNECTING ? "" : "binlog." + sourcePosition,
                         isMariaDb ? replicas : -1,

@@ -390,4 +390,17 @@ class ArchitectureTest {
             }
         }
     }
+
+    /** The page shows text from database servers and stores. */
+    @Test
+    void when_the_page_shows_text_then_no_script_parses_it_as_html() throws IOException {
+        try (Stream<Path> files = Files.walk(Path.of("src", "main", "resources"))) {
+            assertThat(files.filter(file -> file.toString().endsWith(".js")))
+                    .isNotEmpty()
+                    .allSatisfy(
+                            file -> assertThat(contentOf(file.toFile()))
+                                    .doesNotContainPattern(
+                                            "(inner|outer|Adjacent|set)HTML|document\\.write|DOMParser|ContextualFragment|srcdoc"));
+        }
+    }
 }

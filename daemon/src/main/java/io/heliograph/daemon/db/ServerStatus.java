@@ -793,6 +793,20 @@ public record ServerStatus(
         return flavor().version();
     }
 
+    /**
+     * Returns this status, whose accessors then no longer throw.
+     *
+     * @throws NumberFormatException if the server has reported text for a numeric setting
+     */
+    public ServerStatus withValidNumbers() {
+        semiSyncClients();
+        waitingCommits();
+        semiSyncTimeoutMillis();
+        requiredAcks();
+        netTimeoutSeconds();
+        return this;
+    }
+
     /** Computes {@link #failoverWarnings} for the server's current role, and the {@link #findings}. */
     public ServerStatus withFailoverWarnings() {
         return copy(isWritable, sources, ServerAdvice.failoverWarnings(this), Prerequisite.check(this), blockedWrites);

@@ -67,11 +67,13 @@ public record SourceTls(Map<String, String> options) {
     /** The options of a replica that this node has probed. */
     public static SourceTls of(ServerStatus replica) {
         Map<String, String> options = new TreeMap<>();
-        replica.settings().forEach((key, value) -> {
-            if (key.startsWith(PREFIX)) {
-                options.put(key.substring(PREFIX.length()), value);
+        // The names become SQL on other servers, so they must not be the replica's choice.
+        for (String option : COLUMNS.keySet()) {
+            String value = replica.settings().get(PREFIX + option);
+            if (value != null) {
+                options.put(option, value);
             }
-        });
+        }
         return new SourceTls(options);
     }
 

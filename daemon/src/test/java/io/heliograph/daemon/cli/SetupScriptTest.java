@@ -55,7 +55,7 @@ class SetupScriptTest {
             --sql | heliograph_admin   | heliograph_monitor
             --sql | heliograph_admin   | heliograph_repl
             --sql | admin              | replication
-            --sql | reload             | replication slave
+            --sql | reload             | backup_admin
             --sql | heliograph_admin   | ""
             --sql | heliograph_admin   | heliograph\\nsystem id
             --sql | 10.0.1.5           | %

@@ -1,12 +1,17 @@
 package io.heliograph.daemon.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.TestNode;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -94,15 +99,86 @@ class UntrustedServerTest {
     void when_the_name_of_an_event_could_end_its_quotes_then_it_is_not_sent(String characterSet, boolean isSent) {
         master.events.put("中` rename to other.event #", "ENABLED");
         master.eventCharacterSet = characterSet;
-        List<String> statements = new CopyOnWriteArrayList<>();
-        master.fault = sql -> {
-            statements.add(sql);
-            return null;
-        };
+        List<String> statements = recordStatements();
 
         assertThat(run("switchover orders").exitCode()).isZero();
 
         assertThat(statements.stream().anyMatch(sql -> sql.contains("other.event")))
                 .isEqualTo(isSent);
+    }
+
+    /** A demoted master gets the TLS options of a replica. */
+    @Test
+    void when_a_replica_invents_a_tls_option_then_no_statement_on_the_master_has_it() {
+        replica.moreStatus = Map.of("Master_SSL_Cipher", "x',master_host='quoted");
+        replica.variables.put("source_tls.host", "intruder");
+        List<String> statements = recordStatements();
+
+        assertThat(run("switchover orders").exitCode()).isZero();
+
+        assertThat(statements)
+                .anyMatch(sql -> sql.contains("'x'',master_host=''quoted'"))
+                .noneMatch(sql -> sql.contains("intruder"));
+    }
+
+    @Test
+    void when_every_text_of_a_replica_is_code_then_no_command_prints_it() {
+        String code = "';$(reboot)<img>\033[2J";
+        replica.account = "helio@" + code;
+        replica.privileges = "PROCESS";
+        replica.replicaHost = code;
+        Stream.of(
+                        "version",
+                        "account",
+                        "hostname",
+                        "binlog_format",
+                        "sync_binlog",
+                        "slave_skip_errors",
+                        "slave_exec_mode",
+                        "binlog_do_db",
+                        "rpl_semi_sync_master_wait_point")
+                .forEach(variable -> replica.variables.put(variable, replica.version + code));
+        replica.moreStatus = Stream.of(
+                        "Master_Host",
+                        "Connection_name",
+                        "Last_SQL_Error",
+                        "Last_IO_Error",
+                        "Slave_IO_State",
+                        "Replicate_Do_DB",
+                        "SQL_Delay")
+                .collect(Collectors.toMap(column -> column, column -> code));
+        replica.version += code;
+        await().atMost(Patience.seconds(20))
+                .until(() -> run("cluster show orders -o json").out().contains("reboot"));
+
+        String server = " --server " + replica.address();
+        assertThat(List.of(
+                        "status",
+                        "cluster show orders",
+                        "cluster show orders -o json",
+                        "doctor orders",
+                        "doctor orders --sql" + server,
+                        "doctor orders --cnf" + server,
+                        "switchover orders --dry-run",
+                        "failover orders --dry-run",
+                        "rebuild orders " + replica.address() + " --dry-run",
+                        "cluster configure orders --auto-failover"))
+                .allSatisfy(command -> {
+                    Run result = run(command);
+                    assertThat((result.out() + result.err())
+                                    .lines()
+                                    .filter(line ->
+                                            line.matches("(?s).*(\\$\\(|<img|\033|unexpected error|internal error).*")))
+                            .isEmpty();
+                });
+    }
+
+    private List<String> recordStatements() {
+        List<String> statements = new CopyOnWriteArrayList<>();
+        master.fault = sql -> {
+            statements.add(sql);
+            return null;
+        };
+        return statements;
     }
 }

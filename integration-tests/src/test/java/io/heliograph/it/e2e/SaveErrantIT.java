@@ -100,6 +100,9 @@ class SaveErrantIT {
 
         save(address, uuid + ":3-3").fails("its identity is unverified");
         variables.put("ADMIN_TRUST_SERVER_KEYS", "true");
+        variables.put("ADMIN_CA", server.query("select @@datadir") + "ca.pem");
+        save(address, uuid + ":3-3").fails("TLS: "); // a generated certificate names no host
+        variables.remove("ADMIN_CA");
         Run saved = save(address, uuid + ":3-3:5-11").saves(uuid + ":3-3:5-11");
         assertThat(save(address, uuid + ":11-11:99-99")
                         .fails("lack " + uuid + ":99-99")

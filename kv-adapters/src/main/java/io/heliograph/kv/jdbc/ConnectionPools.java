@@ -10,6 +10,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -91,6 +92,11 @@ final class ConnectionPools implements AutoCloseable {
         config.setPoolName("store-" + settings.name() + "-" + purpose);
         Properties properties = new Properties();
         properties.putAll(settings.dialect().driverProperties(settings.timeout()));
+        if (settings.dialect() == Dialect.POSTGRESQL
+                && !settings.option("sslmode").equals(Optional.of("verify-full"))) {
+            // otherwise, whoever responds at that address can request the password in plain text
+            properties.put("requireAuth", "!password");
+        }
         String url = settings.dialect().driverUrl(settings.url());
         config.setDataSource(withoutIsolation(
                 DataSource.class, new DriverDataSource(url, null, properties, settings.user(), settings.password())));

@@ -34,8 +34,9 @@ final class PurgedTransactions {
     static GtidSet read(AdminSession admin) throws ServerError, IOException {
         Optional<String> variable = admin.flavor().purgedVariable();
         if (variable.isPresent()) {
-            return admin.flavor()
-                    .gtids(admin.run("select @@global." + variable.get() + " as purged")
+            return gtids(
+                    admin,
+                    admin.run("select @@global." + variable.get() + " as purged")
                             .get(0)
                             .getOrDefault("purged", ""));
         }
@@ -64,11 +65,18 @@ final class PurgedTransactions {
             String info = event.getOrDefault("Info", "");
             Matcher gtid = GTID.matcher(info);
             if (type.equals("Gtid_list") && gtid.find()) {
-                return Optional.of(admin.flavor().gtids(info.substring(1, info.length() - 1)));
+                return Optional.of(gtids(admin, info.substring(1, info.length() - 1)));
             } else if (type.equals("Gtid") && gtid.find()) {
                 return Optional.of(GtidSet.upTo(Map.of(gtid.group(1), Long.parseLong(gtid.group(2)) - 1)));
             }
         }
         return Optional.empty();
+    }
+
+    private static GtidSet gtids(AdminSession admin, String text) throws ServerError {
+        if (!StatusQueries.isIdentifier(text)) {
+            throw new ServerError("its purged GTIDs have invalid characters");
+        }
+        return admin.flavor().gtids(text);
     }
 }

@@ -20,6 +20,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,6 +101,10 @@ final class StatusQueries {
     private static final int EXPECTED_SETTINGS = 64;
 
     private static final Set<String> GTIDS = Set.of("position", "history", "Gtid_IO_Pos", "Retrieved_Gtid_Set");
+
+    private static final Set<String> IDS = Set.of("id", "uuid", "run", "Source_UUID", "Master_Server_Id", "member_id");
+    private static final Pattern IDENTIFIERS = Pattern.compile("[\\w.:,-]*");
+    private static final Pattern NOT_IN_SETTINGS = Pattern.compile("[^\\w.:,= -]");
 
     static final String TABLE_DENIED_ERROR = "1142";
     static final Set<String> ACCESS_DENIED_ERRORS = Set.of("1227", TABLE_DENIED_ERROR);
@@ -267,6 +273,11 @@ final class StatusQueries {
                 for (String column : GTIDS) {
                     gtids += row.getOrDefault(column, "").length();
                 }
+                if (!Stream.concat(IDS.stream(), GTIDS.stream())
+                        .map(row::get)
+                        .allMatch(text -> text == null || isIdentifier(text))) {
+                    throw new CompletionException(new ServerError("its ids or GTIDs have invalid characters"));
+                }
             }
             if (gtids > MAX_GTIDS) {
                 throw new CompletionException(
@@ -274,6 +285,11 @@ final class StatusQueries {
             }
             return rows;
         });
+    }
+
+    /** Whether an id or a GTID set is safe for the Raft log, for messages, and for the environment of a hook. */
+    static boolean isIdentifier(String text) {
+        return IDENTIFIERS.matcher(text.replace(",\n", ",")).matches();
     }
 
     private static String truncate(String column, String text) {
@@ -311,7 +327,7 @@ final class StatusQueries {
     /** Parses words of the form {@code name=value}. */
     private static Map<String, String> assignments(String text) {
         Map<String, String> values = new HashMap<>();
-        for (String each : text.split(" ", -1)) {
+        for (String each : NOT_IN_SETTINGS.matcher(text).replaceAll("?").split(" ", -1)) {
             int end = each.indexOf('=');
             if (end > 0) {
                 values.put(each.substring(0, end), each.substring(end + 1));
@@ -365,6 +381,7 @@ final class StatusQueries {
                         Map.of(),
                         null,
                         settings)
+                .withValidNumbers()
                 .withFailoverWarnings();
     }
 

@@ -35,6 +35,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Whatever a database server sends costs this node bounded resources, and does not delay the probes of other servers.
@@ -74,16 +75,16 @@ class HostileServerTest {
         }
     }
 
-    private static final byte[] LOGGED_IN = mysqlPacket(2, 0, 0, 0, 2, 0, 0, 0);
+    static final byte[] LOGGED_IN = mysqlPacket(2, 0, 0, 0, 2, 0, 0, 0);
     private static final byte[] COLUMN = mysqlPacket(2, 0, 0, 0, 0, 1, 'x');
     private static final byte[] POSTGRES_LOGGED_IN =
             join(postgresMessage('R', new byte[4]), postgresMessage('Z', new byte[] {'I'}));
 
-    private static byte[] text(String text) {
+    static byte[] text(String text) {
         return text.getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    private static byte[] join(byte[]... parts) {
+    static byte[] join(byte[]... parts) {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         for (byte[] part : parts) {
             all.writeBytes(part);
@@ -91,7 +92,7 @@ class HostileServerTest {
         return all.toByteArray();
     }
 
-    private static byte[] mysqlPacket(int sequence, int... payload) {
+    static byte[] mysqlPacket(int sequence, int... payload) {
         byte[] bytes = new byte[payload.length];
         for (int i = 0; i < payload.length; i++) {
             bytes[i] = (byte) payload[i];
@@ -99,7 +100,7 @@ class HostileServerTest {
         return mysqlPacket(sequence, bytes);
     }
 
-    private static byte[] mysqlPacket(int sequence, byte[] payload) {
+    static byte[] mysqlPacket(int sequence, byte[] payload) {
         return join(
                 new byte[] {
                     (byte) payload.length, (byte) (payload.length >> 8), (byte) (payload.length >> 16), (byte) sequence
@@ -120,7 +121,7 @@ class HostileServerTest {
         return join(mysqlPacket(0, greeting), join(afterGreeting));
     }
 
-    private static byte[] postgresMessage(char type, byte[] payload) {
+    static byte[] postgresMessage(char type, byte[] payload) {
         return join(
                 new byte[] {(byte) type},
                 ByteBuffer.allocate(Integer.BYTES)
@@ -222,7 +223,7 @@ class HostileServerTest {
         return join(texts.stream().map(HostileServerTest::field).toArray(byte[][]::new));
     }
 
-    private static byte[] result(List<Map<String, String>> rows) {
+    static byte[] result(List<Map<String, String>> rows) {
         Map<String, String> first = new TreeMap<>(rows.isEmpty() ? Map.of("x", "") : rows.get(0));
         List<byte[]> packets = new ArrayList<>(List.of(mysqlPacket(1, first.size())));
         first.keySet().forEach(column -> packets.add(mysqlPacket(2, join(new byte[4], field(column)))));
@@ -387,5 +388,28 @@ class HostileServerTest {
                 expectFailure(i % 2 == 0 ? mysql : postgres);
             }
         }
+    }
+
+    /** These values reach the Raft log, messages, and the environment of hooks. */
+    @ParameterizedTest
+    @ValueSource(strings = {"id", "uuid", "run", "position", "history"})
+    void when_an_id_or_a_gtid_contains_code_then_the_probe_fails(String column) {
+        respond(role(column, "a[$(reboot)]-7-1"), List.of());
+        assertThat(outcome(false)).contains("invalid characters").doesNotContain("reboot");
+    }
+
+    /** Otherwise, the rules and the API would throw whenever they look at this server. */
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "rpl_semi_sync_master_clients",
+                "rpl_semi_sync_master_wait_sessions",
+                "rpl_semi_sync_master_timeout",
+                "rpl_semi_sync_master_wait_for_slave_count",
+                "slave_net_timeout"
+            })
+    void when_a_numeric_setting_is_text_then_the_probe_fails(String setting) {
+        respond(role("settings", setting + "=s3cret"), List.of());
+        assertThat(outcome(false)).isEqualTo("invalid response (NumberFormatException)");
     }
 }

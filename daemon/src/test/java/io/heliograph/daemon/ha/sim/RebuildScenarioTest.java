@@ -686,6 +686,19 @@ class RebuildScenarioTest extends Scenario {
         sim.expectAlways("no rebuild", 20_000, () -> rebuildOf(db1) == null);
     }
 
+    @Test
+    void when_a_save_fails_then_the_timeline_has_its_cause_and_nothing_is_erased() {
+        startWithErrantOldMaster(three(MARIADB));
+        sim.rebuilds.saveFailure = "too little disk space";
+
+        rebuild(db1);
+        expect(db1, Phase.FAILED);
+
+        assertThat(rebuildOf(db1).lastStep().text()).contains("too little disk space");
+        assertThat(stateOf(db1).isIncomplete()).isFalse();
+        assertThat(db1.missingOn(sim.master())).hasSize(2);
+    }
+
     // ---- a dead donor
 
     private void startLongClone() {

@@ -36,6 +36,9 @@ final class SimRebuilds {
     /** Whether a copy waits for a donor that it does not reach, as a clone does for minutes. */
     boolean waitsForDonor;
 
+    /** The last line of each save; empty if saves succeed. */
+    String saveFailure = "";
+
     /** Whether the hook gives MariaDB the donor's GTID history, and not only its position. */
     boolean listsHistory = true;
 
@@ -151,7 +154,7 @@ final class SimRebuilds {
         SaveResult result = new SaveResult(
                 node + ":/errant/" + ++files,
                 found.stream().map(server::gtidOf).reduce(GtidSet.NONE, GtidSet::union),
-                "");
+                saveFailure);
         sim.after(saveMillis, () -> done.accept(result));
     }
 

@@ -467,7 +467,7 @@ public final class ConfigurationLoader {
     }
 
     private JdbcStore check(JdbcStore store, Section at) {
-        check(at, "password-file", store::password);
+        check(at, "password-file", () -> store.password());
         if (check(at, "url", () -> settings(store, JdbcSettings.DEFAULT_TABLE))) {
             check(at, "table", () -> settings(store, store.table()));
         }
@@ -486,7 +486,7 @@ public final class ConfigurationLoader {
     }
 
     private EtcdStore check(EtcdStore store, Section at) {
-        check(at, "password-file", store::password);
+        check(at, "password-file", () -> store.password());
 
         if (check(at, "endpoints", () -> EtcdSettings.checkEndpoints(store.endpoints()))
                 && at.isWritten("tls")

@@ -1,7 +1,6 @@
 package io.heliograph.kv.kubernetes;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ListMeta;
@@ -19,6 +18,7 @@ import io.heliograph.kv.ReadBudget;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.kv.StoreResult;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.HttpURLConnection;
 import java.net.URLEncoder;
@@ -165,8 +165,8 @@ final class KubernetesApi implements AutoCloseable {
     /** Empty if there is no such object. */
     <T extends HasMetadata> Optional<T> get(Class<T> type, String name) throws Failure {
         try {
-            return Optional.of(
-                    send(request(type, "/" + name), JSON.constructType(type), new ReadBudget(MAX_OBJECT_BYTES)));
+            return Optional.of(send(
+                    request(type, "/" + name), body -> JSON.readValue(body, type), new ReadBudget(MAX_OBJECT_BYTES)));
         } catch (Failure e) {
             if (e.status == HttpURLConnection.HTTP_NOT_FOUND) {
                 return Optional.empty();
@@ -185,7 +185,7 @@ final class KubernetesApi implements AutoCloseable {
                         "application/json",
                         JSON.valueToTree(object).toString());
         try {
-            return send(request, JSON.constructType(type), new ReadBudget(MAX_OBJECT_BYTES));
+            return send(request, body -> JSON.readValue(body, type), new ReadBudget(MAX_OBJECT_BYTES));
         } catch (Failure e) {
             throw !isNew && e.status == HttpURLConnection.HTTP_NOT_FOUND
                     ? new Failure(HttpURLConnection.HTTP_CONFLICT, String.valueOf(e.getMessage()), e.result)
@@ -250,7 +250,7 @@ final class KubernetesApi implements AutoCloseable {
     private <T extends HasMetadata> Page<T> page(Class<T> type, String options, ReadBudget budget) throws Failure {
         return send(
                 request(type, selector(type) + options),
-                JSON.getTypeFactory().constructParametricType(Page.class, type),
+                body -> JSON.readValue(body, JSON.getTypeFactory().constructParametricType(Page.class, type)),
                 budget);
     }
 
@@ -309,7 +309,11 @@ final class KubernetesApi implements AutoCloseable {
         return client.getHttpClient();
     }
 
-    private <T> T send(HttpRequest.Builder builder, JavaType type, ReadBudget budget) throws Failure {
+    private interface Parser<T> {
+        T parse(InputStream body) throws IOException;
+    }
+
+    private <T> T send(HttpRequest.Builder builder, Parser<T> parser, ReadBudget budget) throws Failure {
         HttpRequest request = builder.build();
         boolean isWrite = !request.method().equals("GET");
         Deadline deadline = Deadline.in(settings.timeout());
@@ -335,7 +339,7 @@ final class KubernetesApi implements AutoCloseable {
         }
         try {
             if (response.isSuccessful()) {
-                return JSON.readValue(body.inputStream(), type);
+                return parser.parse(body.inputStream());
             }
             throw failure(
                     response.code(),

@@ -50,7 +50,13 @@ public final class ReadBudget {
         return take(part.remaining());
     }
 
-    public synchronized boolean isExceeded() {
-        return Math.max(bytes, jsonValues * MIN_JSON_VALUE_BYTES) > maxBytes;
+    /** The bytes counted so far. */
+    public synchronized long used() {
+        return Math.max(bytes, jsonValues * MIN_JSON_VALUE_BYTES);
+    }
+
+    /** Whether more than the budget has been counted. */
+    public boolean isExceeded() {
+        return used() > maxBytes;
     }
 }

@@ -24,6 +24,11 @@ public final class ResumingWatch implements AutoCloseable {
         /** Why changes can be missed from now on, in one line; empty while the stream works. */
         Optional<String> failure();
 
+        /** Whether the stream is to be replaced as a precaution. That does not count as a failure. */
+        default boolean needsRenewal() {
+            return false;
+        }
+
         @Override
         default void close() {}
     }
@@ -66,12 +71,15 @@ public final class ResumingWatch implements AutoCloseable {
         }
     }
 
-    /** Opens the stream again if it has failed. If that succeeds, reports that any key may have changed. */
+    /**
+     * Opens the stream again if it has failed or needs renewal. If that succeeds, reports that any key may have
+     * changed.
+     */
     public synchronized void resume() {
         Optional<String> failure = failure();
         consecutiveFailures = failure.isEmpty() ? 0 : consecutiveFailures + 1;
         problem = consecutiveFailures < FAILURES_BEFORE_PROBLEM ? "" : failure.orElseThrow();
-        if (failure.isPresent()) {
+        if (failure.isPresent() || (stream != null && stream.needsRenewal())) {
             reopen();
             if (failure().isEmpty()) {
                 paths.forEach(changed);

@@ -1,5 +1,6 @@
 package io.heliograph.kv;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
@@ -22,6 +23,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -29,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Responses without an end, for the stores that speak HTTP. */
+/** Very large responses, and responses without an end, for the stores that speak HTTP. */
 class HostileResponsesTest {
     private static final Owner OWNER = new Owner("orders");
     private static final Duration TIMEOUT = Patience.seconds(30);
@@ -104,6 +108,37 @@ class HostileResponsesTest {
         try (StoreAdapter store = kubernetes(exchange -> respond(exchange, page))) {
             assertThatThrownBy(() -> store.read("")).isInstanceOf(ReadLimitExceededException.class);
         }
+    }
+
+    /** With the smallest heap, the EndpointSlices of 10,000 clusters have more JSON than one response may have. */
+    @Test
+    void when_the_pages_of_kubernetes_sum_to_a_little_more_than_one_response_may_have_then_all_are_read()
+            throws Exception {
+        // a comma counts as 16 bytes, so each page takes a quarter of the limit
+        String page = "{\"metadata\":{\"continue\":\"more\"},\"items\":[],\"padding\":\""
+                + ",".repeat((int) (StoreAdapter.MAX_READ_BYTES / 64)) + "\"}";
+        AtomicInteger requests = new AtomicInteger();
+        try (StoreAdapter store = kubernetes(
+                exchange -> respond(exchange, requests.incrementAndGet() <= 6 ? page : listOfSliceWithKeys(5)))) {
+            assertThat(store.read("")).hasSize(5);
+        }
+    }
+
+    @Test
+    void when_an_annotation_has_hundreds_of_tiny_keys_then_only_a_few_stay_in_memory() throws Exception {
+        try (StoreAdapter store = kubernetes(exchange -> respond(exchange, listOfSliceWithKeys(400)))) {
+            assertThat(store.read("")).hasSizeBetween(1, 10);
+        }
+    }
+
+    private static String listOfSliceWithKeys(int count) {
+        String keys = IntStream.range(0, count)
+                .mapToObj(key -> "\\\"" + key + "\\\":0")
+                .collect(Collectors.joining(","));
+        return """
+    {"metadata": {}, "items": [{"metadata": {"name": "a", "annotations": {"heliograph.io/keys": "{%s}"}}}]}
+    """
+                .formatted(keys);
     }
 
     @Test

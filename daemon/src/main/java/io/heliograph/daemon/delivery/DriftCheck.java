@@ -102,6 +102,9 @@ final class DriftCheck {
     /** Why the watch keeps failing; empty if it works. */
     private volatile String watchProblem = "";
 
+    /** Why some services are not published; empty if all are. */
+    private String serviceProblem = "";
+
     private @Nullable RunningScan running;
     /** Why the last scan could not compare the store, or why some services are not published; empty if neither. */
     private volatile String problem = "";
@@ -166,9 +169,11 @@ final class DriftCheck {
         if (watchProblem.isEmpty()) {
             LOG.warn("Watch of store {} keeps failing: {}", store.name(), cause);
         }
-        watchProblem = "the watch keeps failing, so drift is found late: " + cause
-                + "; check the permissions for the keys below '" + String.join("', '", new TreeSet<>(watched))
-                + "', and any proxy";
+        String keys = watched.contains("")
+                ? "all keys"
+                : "the keys below '" + String.join("', '", new TreeSet<>(watched)) + "'";
+        watchProblem = "the watch keeps failing, so drift is found late: " + cause + "; check that the login may watch "
+                + keys + ", and that no proxy refuses long requests";
         runWithin(RETRY);
     }
 
@@ -275,7 +280,7 @@ final class DriftCheck {
             if (result.isOutage) {
                 livenessDueMillis = clock.millis() + Backoff.CAP.toMillis();
             }
-            // the watch does not report again what this scan should have compared
+            // the watch will not repeat the events that this scan has used up, so a full scan must follow
             runWithin(RETRY);
             Optional<String> outage = result.isOutage ? Optional.of(result.problem) : Optional.empty();
             return new ScanReport(List.of(), List.of(), outage);
@@ -287,7 +292,11 @@ final class DriftCheck {
         if (!services.isEmpty() && problem.isEmpty()) {
             LOG.warn("Store {}: {}", store.name(), services);
         }
-        problem = services;
+        // a partial scan may have left out the services that are refused
+        if (!scan.isPartial || !services.isEmpty()) {
+            serviceProblem = services;
+        }
+        problem = serviceProblem;
         if (scan.delivered.isEmpty()) {
             // The store responds, but holds nothing to compare yet
             runWithin(RETRY);

@@ -10,6 +10,7 @@ import io.heliograph.kv.StoredEntry;
 import io.heliograph.kv.WriteSet;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -28,9 +29,13 @@ final class DriftScan {
     /** Number of keys in one call, if keys are read one by one. */
     private static final int KEYS_PER_CALL = 2000;
 
+    /** Number of keys in one call after a call has exceeded the read limit. */
     private static final int LARGE_VALUES_PER_CALL = 16;
 
-    /** A stored value is cut off this many characters after the length of the delivered one. A blank master fits. */
+    /**
+     * How much longer than the delivered value a stored value may be before it is truncated. The value of a blanked
+     * master must stay whole, so that it is recognized.
+     */
     private static final int EXTRA_CHARACTERS = 256;
 
     /**
@@ -51,8 +56,8 @@ final class DriftScan {
     /** The delivered keys that are in the store. */
     private final Map<String, StoredEntry> found = new HashMap<>();
 
-    /** The delivered values, by key. */
-    private final Map<String, String> expected = new HashMap<>();
+    /** The delivered values, by key. The keys of a write set stay adjacent, so that they are read in one call. */
+    private final Map<String, String> expected = new LinkedHashMap<>();
 
     private DriftScan() {}
 

@@ -9,6 +9,7 @@ import io.heliograph.kv.StoredEntry;
 import io.heliograph.kv.WriteCondition;
 import io.heliograph.kv.WriteSet;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
@@ -35,7 +36,8 @@ import org.slf4j.LoggerFactory;
  * kubeconfig. Calls check the files, at most once a second. The store's worker keeps its state, and calls in progress
  * finish on the old adapter.
  *
- * <p>While a changed file is missing, empty or invalid, the old adapter stays in use.
+ * <p>The old adapter stays in use while a changed file is missing or empty, or the new adapter cannot be opened. A
+ * wrong password shows only later, when the store refuses it.
  *
  * <p>Threads: see {@link StoreAdapter}.
  */
@@ -129,7 +131,7 @@ final class ReopeningAdapter implements StoreAdapter {
             loggedFailure = "";
             old.close();
             LOG.info("Store {} uses its changed files", name);
-        } catch (IOException | IllegalArgumentException e) {
+        } catch (IOException | RuntimeException e) {
             String failure = String.valueOf(e.getMessage());
             if (!failure.equals(loggedFailure)) {
                 loggedFailure = failure;
@@ -148,7 +150,7 @@ final class ReopeningAdapter implements StoreAdapter {
             List<FileVersion> found = new ArrayList<>();
             for (Path file : all.filter(Files::exists).sorted().toList()) {
                 BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
-                if (attributes.size() > 0) {
+                if (!isEmpty(file, attributes)) {
                     found.add(new FileVersion(attributes.lastModifiedTime(), attributes.size(), attributes.fileKey()));
                 }
             }
@@ -156,6 +158,14 @@ final class ReopeningAdapter implements StoreAdapter {
         } catch (IOException e) {
             return List.of();
         }
+    }
+
+    /** A lone line break counts as empty: a script writes that if it has failed to fetch the secret. */
+    private static boolean isEmpty(Path file, BasicFileAttributes attributes) throws IOException {
+        return attributes.size() == 0
+                || (attributes.isRegularFile()
+                        && attributes.size() <= "\r\n".length()
+                        && Files.readString(file, StandardCharsets.ISO_8859_1).isBlank());
     }
 
     @Override

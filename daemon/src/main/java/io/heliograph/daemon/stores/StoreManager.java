@@ -326,8 +326,8 @@ public final class StoreManager implements AutoCloseable {
         if (store instanceof ZooKeeperStore zookeeper) {
             ClientTlsFiles tls = zookeeper.access().tls();
             if (tls != null) {
-                tls.read(InstantSource.system()
-                        .instant()); // the client would find an invalid file only when it connects
+                // fail now: the client would notice an invalid file only when it connects
+                tls.read(InstantSource.system().instant());
             }
             return ZooKeeperStoreAdapter.open(new ZooKeeperSettings(
                     zookeeper.name(),

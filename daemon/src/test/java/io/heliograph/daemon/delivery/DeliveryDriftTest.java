@@ -491,4 +491,17 @@ class DeliveryDriftTest {
 
         assertThat(store.hasManualChanges()).isFalse();
     }
+
+    @Test
+    void when_a_partial_scan_finds_no_refused_service_then_the_problem_of_the_full_scan_stays() {
+        state.put("t/a", "1");
+        store.setServices(Map.of(), "refused");
+        stepFor(20);
+
+        store.setServices(Map.of(), "");
+        store.report("t/a");
+        stepFor(2);
+
+        assertThat(worker.status().lastError()).isEqualTo("refused");
+    }
 }

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.stores;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.heliograph.daemon.fakes.FakeClock;
 import io.heliograph.daemon.fakes.FakeStore;
@@ -34,6 +35,9 @@ class ReopeningAdapterTest {
                     if (secret.equals("invalid")) {
                         throw new IOException("damaged");
                     }
+                    if (secret.equals("truncated")) {
+                        throw new IllegalStateException("a client library cannot parse it");
+                    }
                     secrets.add(secret);
                     newest = new FakeStore();
                     return newest;
@@ -51,7 +55,7 @@ class ReopeningAdapterTest {
         pingLater();
         Files.delete(file);
         pingLater();
-        for (String content : List.of("", "invalid", "second")) {
+        for (String content : List.of("", "\n", "invalid", "second")) {
             Files.writeString(file, content);
             pingLater();
         }
@@ -70,5 +74,27 @@ class ReopeningAdapterTest {
         newest.report("t/a");
 
         assertThat(changed).containsExactly("t", "t/a");
+    }
+
+    @Test
+    void when_a_client_library_fails_on_a_changed_file_then_calls_still_reach_the_old_adapter() throws Exception {
+        Files.writeString(file, "truncated");
+
+        assertThatCode(this::pingLater).doesNotThrowAnyException();
+    }
+
+    @Test
+    void when_the_adapter_is_replaced_during_a_call_then_it_is_closed_only_after_that_call() throws Exception {
+        FakeStore old = newest;
+        Files.writeString(file, "second");
+        old.runDuringRead(() -> {
+            assertThatCode(this::pingLater).doesNotThrowAnyException();
+            assertThat(old.isClosed()).isFalse();
+        });
+
+        store.read("t");
+
+        assertThat(old.isClosed()).isTrue();
+        assertThat(newest.isClosed()).isFalse();
     }
 }

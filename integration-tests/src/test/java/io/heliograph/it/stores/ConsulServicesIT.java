@@ -307,4 +307,20 @@ class ConsulServicesIT {
             }
         }
     }
+
+    @Test
+    void when_the_cluster_of_a_refused_service_is_renamed_then_the_next_drift_check_ends_the_problem()
+            throws Exception {
+        WriteSet first = master("orders", 1, "10.0.0.1");
+        deliver(first);
+        deliver(master("colliding", 2, "10.0.0.2")
+                .withService(new MasterService("orders-master", "colliding", "10.0.0.2", 3306)));
+        assertThat(store.serviceProblem()).contains("rename colliding");
+
+        WriteSet renamed = master("billing", 3, "10.0.0.2");
+        deliver(renamed);
+        store.findServiceDrift(List.of(first, renamed));
+
+        assertThat(store.serviceProblem()).isEmpty();
+    }
 }

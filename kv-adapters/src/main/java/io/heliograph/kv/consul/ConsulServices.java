@@ -286,6 +286,8 @@ final class ConsulServices {
                 .map(MasterService::cluster)
                 .filter(cluster -> !isAllowed(cluster))
                 .forEach(decisions::remove);
+        // otherwise, the refusal of a removed or renamed cluster would be reported until the node restarts
+        decisions.values().removeIf(decision -> decision.name().isEmpty());
         decide(delivered);
         catalog = null;
         Map<String, String> drift = new HashMap<>();

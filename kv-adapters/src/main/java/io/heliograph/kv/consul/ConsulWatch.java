@@ -89,8 +89,7 @@ final class ConsulWatch {
                 public void received(long next) {
                     responded.complete(true);
                     // after a restore, Consul first repeats the old index early, then responds with a lower one, which
-                    // can
-                    // be one of this adapter's
+                    // can be one of this adapter's
                     boolean isRestored = next < index
                             || (index != 0 && next == index && System.nanoTime() - sentNanos < wait.toNanos());
                     if (isRestored || (unevaluated != 0 && !ownIndexes.contains(unevaluated))) {

@@ -19,7 +19,9 @@ record EtcdKeys(String prefix) {
     /** As the start of a range, the lowest key; as its end, no limit. */
     private static final ByteString UNBOUNDED = ByteString.copyFrom(new byte[1]);
 
-    /** A short key needs far more memory than its bytes in the response. */
+    /**
+     * The number of keys is limited too, because a short key needs far more memory than it has bytes in the response.
+     */
     private static final long MAX_KEYS_IN_RANGE = StoreAdapter.MAX_READ_BYTES / ReadBudget.ENTRY_BYTES;
 
     ByteString of(String key) {

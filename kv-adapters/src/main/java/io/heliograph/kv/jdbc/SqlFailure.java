@@ -87,7 +87,8 @@ final class SqlFailure {
     }
 
     /**
-     * The driver's first statement builds this variable from an empty string, before Heliograph can set its own mode.
+     * Whether the server has {@code EMPTY_STRING_IS_NULL}. The driver's first statement then sets
+     * {@code session_track_system_variables} to null, and fails before Heliograph can set its own SQL mode.
      */
     private static boolean isEmptyStringNull(SQLException failure) {
         for (Throwable cause : failure) {

@@ -16,6 +16,7 @@ import io.heliograph.kv.Deadline;
 import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.ReadBudget;
 import io.heliograph.kv.SecretFile;
+import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreResult;
 import java.io.IOException;
 import java.io.InputStream;
@@ -47,8 +48,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The requests to the API server, within one namespace. The client's own retries and back-offs are turned off. Its
- * typed API buffers responses and events of any size, so this class uses only its HTTP client, its logins and its
- * model.
+ * typed API buffers responses and events of any size, so this class builds the requests itself.
  *
  * <p>Threads: any.
  */
@@ -56,6 +56,12 @@ final class KubernetesApi implements AutoCloseable {
 
     /** The API server assembles a whole page before the client can refuse it. */
     private static final long PAGE = 100;
+
+    /**
+     * Limit for all pages together. It can exceed the limit for one page, because only a summary of each object is
+     * kept.
+     */
+    private static final long MAX_LIST_BYTES = 2 * StoreAdapter.MAX_READ_BYTES;
 
     /**
      * A list that was too large is not requested again for this long, because the retries of writes would repeat it
@@ -119,7 +125,6 @@ final class KubernetesApi implements AutoCloseable {
         config.setConnectionTimeout(millis);
         config.setRequestTimeout(millis);
         config.setRequestRetryBackoffLimit(0);
-
         config.setUserAgent("heliograph");
         // after a failed login, the API server sends GOAWAY, and Java 17 then drops the response that says why
         config.setHttp2Disable(true);
@@ -194,7 +199,7 @@ final class KubernetesApi implements AutoCloseable {
     }
 
     /**
-     * Lists the objects with Heliograph's labels, at one moment. All pages share one {@link ReadBudget}.
+     * Lists the objects with Heliograph's labels, at one moment. Fails above {@link #MAX_LIST_BYTES}.
      *
      * @param summary extracts what the caller keeps of an object
      */
@@ -214,11 +219,13 @@ final class KubernetesApi implements AutoCloseable {
     }
 
     private <T extends HasMetadata, R> List<R> allPages(Class<T> type, Function<T, R> summary) throws Failure {
-        ReadBudget budget = new ReadBudget();
+        long remainingBytes = MAX_LIST_BYTES;
         List<R> all = new ArrayList<>();
         String next = "";
         do {
+            ReadBudget budget = new ReadBudget(Math.min(remainingBytes, StoreAdapter.MAX_READ_BYTES));
             Page<T> page = page(type, "&limit=" + PAGE + "&continue=" + encoded(next), budget);
+            remainingBytes -= budget.used();
             page.items().forEach(each -> all.add(summary.apply(each)));
             next = page.metadata().getContinue();
         } while (next != null && !next.isEmpty());
@@ -226,7 +233,7 @@ final class KubernetesApi implements AutoCloseable {
     }
 
     /** As {@link #list}. If the list is too large, reads only the objects with these names, one by one. */
-    <T extends HasMetadata, R> List<R> listAtLeast(Class<T> type, Set<String> names, Function<T, R> summary)
+    <T extends HasMetadata, R> List<R> listOrGetEach(Class<T> type, Set<String> names, Function<T, R> summary)
             throws Failure {
         try {
             return list(type, summary);

@@ -153,8 +153,8 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
             if (!e.isTooLarge()) {
                 throw e;
             }
-            return Optional.of(
-                    e.result()); // existing EndpointSlices have their own owner, and still follow their masters
+            // existing EndpointSlices name their own owner, and still follow their masters
+            return Optional.of(e.result());
         }
     }
 
@@ -222,7 +222,7 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
     }
 
     private List<Slice> slicesWith(Set<String> names) throws StoreException {
-        return request("reading", () -> api.listAtLeast(EndpointSlice.class, names, MasterObjects::read));
+        return request("reading", () -> api.listOrGetEach(EndpointSlice.class, names, MasterObjects::read));
     }
 
     private static List<StoredEntry> entries(List<Slice> slices, Predicate<String> isWanted) {
@@ -242,7 +242,7 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
         Set<String> names = namesOf(delivered.stream().map(WriteSet::head));
         Set<String> correct = Set.copyOf(request(
                 "reading the Services",
-                () -> api.listAtLeast(
+                () -> api.listOrGetEach(
                         Service.class,
                         names,
                         service -> objects.isCorrect(service)

@@ -20,7 +20,7 @@ import java.util.function.BiConsumer;
 /** Watches of the API server that end together. Source: "Kubernetes API Concepts", "Efficient detection of changes". */
 final class KubernetesWatch implements ResumingWatch.Stream {
 
-    /** A watch has a connection of its own without pings, so only its renewal shows that a firewall has dropped it. */
+    /** A firewall can drop the idle connection of a watch unnoticed, so the watch is renewed after this time. */
     private static final Duration LIFETIME = Duration.ofMinutes(1);
 
     private final List<AsyncBody> watches = new CopyOnWriteArrayList<>();
@@ -43,8 +43,12 @@ final class KubernetesWatch implements ResumingWatch.Stream {
                 .findFirst()
                 .map(done -> done.handle((unused, cause) ->
                                 cause == null ? "the API server has ended it" : ErrorMessages.oneLine(cause))
-                        .join())
-                .or(() -> end.hasPassed() ? Optional.of("it was not renewed in time") : Optional.empty());
+                        .join());
+    }
+
+    @Override
+    public boolean needsRenewal() {
+        return end.hasPassed();
     }
 
     @Override

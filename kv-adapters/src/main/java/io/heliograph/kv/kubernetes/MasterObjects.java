@@ -43,8 +43,8 @@ record MasterObjects(KubernetesSettings settings) {
     /** Longer than any annotation that Heliograph writes. */
     private static final int MAX_ANNOTATION = 4_096;
 
-    /** Enough to tell one endpoint, address or port from several. */
-    private static final int SEVERAL = 2;
+    /** More than a master has. Hundreds of short keys would need far more memory than their annotation. */
+    private static final int MAX_KEYS = 8;
 
     /** Connects the port of a Service to that of its EndpointSlice. */
     private static final String PORT_NAME = "sql";
@@ -210,9 +210,8 @@ record MasterObjects(KubernetesSettings settings) {
     private static Map<String, String> parseKeys(String annotation) {
         Map<String, String> keys = new LinkedHashMap<>();
         try {
-            KubernetesApi.JSON
-                    .readTree(annotation)
-                    .properties()
+            KubernetesApi.JSON.readTree(annotation).properties().stream()
+                    .limit(MAX_KEYS)
                     .forEach(each -> keys.put(each.getKey(), each.getValue().asText()));
         } catch (JsonProcessingException e) {
             // changed manually; the drift check finds the keys missing
@@ -226,12 +225,12 @@ record MasterObjects(KubernetesSettings settings) {
     private static List<String> routesOf(EndpointSlice object) {
         String service = orEmpty(object.getMetadata().getLabels()).get(SERVICE_NAME);
         List<String> routes = new ArrayList<>();
-        for (Endpoint endpoint : firstFew(object.getEndpoints())) {
+        for (Endpoint endpoint : firstTwo(object.getEndpoints())) {
             boolean isReady = endpoint.getConditions() == null
                     || !Boolean.FALSE.equals(endpoint.getConditions().getReady());
-            for (EndpointPort port : firstFew(object.getPorts())) {
+            for (EndpointPort port : firstTwo(object.getPorts())) {
                 boolean isUsed = isReady && PORT_NAME.equals(port.getName()) && "TCP".equals(port.getProtocol());
-                routes.add(service + " " + String.join(",", firstFew(endpoint.getAddresses())) + " " + port.getPort()
+                routes.add(service + " " + String.join(",", firstTwo(endpoint.getAddresses())) + " " + port.getPort()
                         + (isUsed ? "" : " unused"));
             }
         }
@@ -307,7 +306,10 @@ record MasterObjects(KubernetesSettings settings) {
         return hasLabels(object) || annotations.containsKey(OWNER) || annotations.containsKey(CREATED_BY);
     }
 
-    /** The labels by which objects are listed. Kubernetes copies those of a Service to its own EndpointSlices. */
+    /**
+     * The labels by which objects are listed. An EndpointSlice needs a second label, because Kubernetes copies the
+     * labels of a Service to the EndpointSlices that it creates.
+     */
     static Map<String, String> labels(Class<? extends HasMetadata> type) {
         return type == Service.class
                 ? Map.of(MANAGED_BY, HELIOGRAPH)
@@ -320,8 +322,9 @@ record MasterObjects(KubernetesSettings settings) {
                 .containsAll(labels(object.getClass()).entrySet());
     }
 
-    private static <T> List<T> firstFew(@Nullable List<T> list) {
-        return orEmpty(list).stream().limit(SEVERAL).toList();
+    /** Two elements are enough to tell one endpoint, address or port from several. */
+    private static <T> List<T> firstTwo(@Nullable List<T> list) {
+        return orEmpty(list).stream().limit(2).toList();
     }
 
     private static <T> List<T> orEmpty(@Nullable List<T> list) {

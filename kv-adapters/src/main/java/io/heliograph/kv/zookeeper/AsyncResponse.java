@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class AsyncResponse<T> {
 
-    private static final int MAX_OWN_BYTES = 4_096;
+    /** More than the data of a fence or of the owner. */
+    private static final int MAX_METADATA_BYTES = 4_096;
 
     private record Result<T>(Code code, @Nullable T value) {}
 
@@ -35,7 +36,7 @@ final class AsyncResponse<T> {
 
     /** Reads a fence or the owner. Data that is too long for either is cut off. */
     static AsyncResponse<Znode> node(ZooKeeper client, String path) {
-        return node(client, path, length -> Math.min(length, MAX_OWN_BYTES));
+        return node(client, path, length -> Math.min(length, MAX_METADATA_BYTES));
     }
 
     /** Reads the node of a key. Its data is dropped on arrival if it exceeds the budget. */

@@ -138,7 +138,8 @@ record OrchestratorCommands(Main options) {
         ApiClient api = api();
         JsonNode cluster = clusterInfo(api, hint);
         String alias = cluster.path("ClusterAlias").asText();
-        // orchestrator takes a replaced master for a cluster of its own, which scripts then forget
+        // After a failover, scripts call forget-cluster with the old master, which orchestrator lists as a separate
+        // cluster. Here, that call would remove the live cluster.
         if (Stream.of(alias, cluster.path("ClusterName").asText()).noneMatch(List.of(hint, hint + ":3306")::contains)) {
             throw CliException.refused(
                     hint + " is not the master of " + alias + "; " + OrchestratorReplacements.adviceFor("forget"));

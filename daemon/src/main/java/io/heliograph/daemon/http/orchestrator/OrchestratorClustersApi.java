@@ -80,13 +80,13 @@ public record OrchestratorClustersApi(
                         "/api/enable-global-recoveries",
                         RouteAccess.WRITE,
                         request -> pauseAll(request, Duration.ZERO, "Globally enabled recoveries"))
-                .add("GET", "/api/end-downtime/{host}/{port}", RouteAccess.WRITE, this::downtime);
+                .addAsync("GET", "/api/end-downtime/{host}/{port}", RouteAccess.WRITE, this::endDowntime);
         for (String length : List.of("", "/{duration}")) {
-            router.add(
+            router.addAsync(
                     "GET",
                     "/api/begin-downtime/{host}/{port}/{owner}/{reason}" + length,
                     RouteAccess.WRITE,
-                    this::downtime);
+                    this::beginDowntime);
         }
         for (String path : List.of("/api/graceful-master-takeover", "/api/graceful-master-takeover-auto")) {
             for (String server : List.of("/{hint}", "/{host}/{port}")) {
@@ -112,7 +112,7 @@ public record OrchestratorClustersApi(
                 .orElseGet(() -> OrchestratorResponses.unknownCluster(request.path("hint")));
     }
 
-    /** A server can be the master of one cluster, and a replica in another. The hint then means the first. */
+    /** If a server belongs to several clusters, the hint means the cluster whose master it is. */
     private Optional<RegisteredCluster> clusterOf(String hint) {
         return node.state().clusters().find(hint).or(() -> node.state()
                 .clusters()
@@ -250,6 +250,13 @@ public record OrchestratorClustersApi(
         String hint = request.path("hint");
         WriteOutcome outcome =
                 handler.commit(request, () -> writes.append(new Command.RemoveCluster(writes.aliasOfHint(hint))));
+        if (outcome instanceof WriteOutcome.Refused refused
+                && refused.reason() == CommandResult.Reason.UNKNOWN_CLUSTER
+                && clusterOf(hint).isPresent()) {
+            return OrchestratorResponses.error(
+                    hint + " is not a master; name the cluster by its alias, or, to forget only this server, "
+                            + OrchestratorReplacements.adviceFor("forget"));
+        }
         return written(outcome, hint, "Cluster forgotten: " + hint);
     }
 
@@ -302,33 +309,53 @@ public record OrchestratorClustersApi(
                 message);
     }
 
-    /** Begins the maintenance of a server, or ends it. */
-    private ApiResponse downtime(ApiRequest request) {
-        String name = request.path("host") + ":" + request.path("port");
-        boolean isEnd = request.path("owner").isEmpty();
+    private CompletableFuture<ApiResponse> beginDowntime(ApiRequest request) {
         String text = request.path("duration").isEmpty() ? "1h" : request.path("duration");
         Duration time;
         try {
-            time = isEnd ? Duration.ZERO : PausesApi.parseDuration(weeksAsDays(text));
+            time = PausesApi.parseDuration(weeksAsDays(text));
         } catch (IllegalArgumentException e) {
-            return OrchestratorResponses.error("the duration " + e.getMessage());
+            return failed("the duration " + e.getMessage());
         }
+        String reason = shortened(request.path("owner") + ": " + request.path("reason"));
+        return setDowntime(request, time, reason, " is in downtime for " + text);
+    }
+
+    private CompletableFuture<ApiResponse> endDowntime(ApiRequest request) {
+        return setDowntime(request, Duration.ZERO, "", " is not in downtime any more");
+    }
+
+    /** Begins the maintenance of a server, or ends it if the time is zero. */
+    private CompletableFuture<ApiResponse> setDowntime(
+            ApiRequest request, Duration time, String reason, String result) {
+        String name = request.path("host") + ":" + request.path("port");
         HostPort server;
         try {
             server = HostPort.parse(name);
         } catch (IllegalArgumentException e) {
-            return OrchestratorResponses.error(String.valueOf(e.getMessage()));
+            return failed(String.valueOf(e.getMessage()));
         }
         String alias = AmbiguousAddressException.only(
                         name, node.state().clusters().monitoring(server).map(RegisteredCluster::alias))
                 .orElse(null);
         if (alias == null) {
-            return OrchestratorResponses.error("no monitored cluster has the server " + name);
+            return failed("no monitored cluster has the server " + name);
         }
-        return written(
-                handler.commit(request, () -> writes.append(writes.pauseCommand(alias, server, time, ""))),
+        ApiResponse response = written(
+                handler.commit(request, () -> writes.append(writes.pauseCommand(alias, server, time, reason))),
                 OrchestratorInstancesApi.key(server),
-                name + (isEnd ? " is not in downtime any more" : " is in downtime for " + text));
+                name + result);
+        return PausesApi.awaitExclusion(node, alias, server).thenApply(done -> response);
+    }
+
+    private static CompletableFuture<ApiResponse> failed(String message) {
+        return CompletableFuture.completedFuture(OrchestratorResponses.error(message));
+    }
+
+    /** A long reason must not prevent a downtime. */
+    private static String shortened(String reason) {
+        int end = Math.min(reason.length(), Command.MAX_REASON);
+        return reason.substring(0, Character.isHighSurrogate(reason.charAt(end - 1)) ? end - 1 : end);
     }
 
     private static String weeksAsDays(String duration) {

@@ -259,11 +259,24 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
         return entry;
     }
 
-    /** One line for each server, below its source. */
+    /** Lag, problem, version and read-only state. */
+    private static String summary(ObjectNode instance) {
+        if (!instance.path("IsLastCheckValid").asBoolean(true)) {
+            return "unknown,last_check_invalid,unknown,unknown";
+        }
+        return instance.at("/SecondsBehindMaster/Int64").asInt() + "s,"
+                + instance.path("Problems").path(0).asText("ok") + ","
+                + instance.path("Version").asText("unknown")
+                + (instance.path("ReadOnly").asBoolean() ? ",ro" : ",rw");
+    }
+
+    /** One line for each server, below its source. Dead and detached servers come last, marked with a minus sign. */
     private ApiResponse draw(RegisteredCluster cluster) {
         StringBuilder text = new StringBuilder();
         Map<HostPort, ObjectNode> servers = servers(cluster, controller);
-        draw(cluster.master().address(), "", servers, new ArrayList<>(), text);
+        List<HostPort> drawn = new ArrayList<>();
+        draw(cluster.master().address(), "", servers, drawn, text);
+        servers.keySet().forEach(server -> draw(server, "- ", servers, drawn, text));
         return OrchestratorResponses.ok(
                 "Topology for cluster " + cluster.master().address(),
                 TextNode.valueOf(text.toString().stripTrailing()));
@@ -280,11 +293,7 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
             return;
         }
         drawn.add(server);
-        String problem = instance.path("Problems").path(0).asText("ok");
-        text.append(indent + server + " ["
-                + instance.at("/SecondsBehindMaster/Int64").asInt() + "s," + problem + ","
-                + instance.path("Version").asText("unknown")
-                + (instance.path("ReadOnly").asBoolean() ? ",ro]\n" : ",rw]\n"));
+        text.append(indent + server + " [" + summary(instance) + "]\n");
         servers.forEach((other, each) -> {
             if (each.path("MasterKey").equals(key(server))) {
                 draw(other, indent.isEmpty() ? "+ " : "  " + indent, servers, drawn, text);

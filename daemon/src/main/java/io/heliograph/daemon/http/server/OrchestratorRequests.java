@@ -1,6 +1,7 @@
 package io.heliograph.daemon.http.server;
 
 import io.heliograph.daemon.text.SafeText;
+import org.eclipse.jetty.http.HttpURI;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.Request;
 
@@ -11,7 +12,7 @@ import org.eclipse.jetty.server.Request;
  */
 final class OrchestratorRequests {
 
-    /** Also admits encoded control characters, slashes and percent signs. No compatible path names a file. */
+    /** Admits encoded control characters, slashes and percent signs. That is safe because /api serves no files. */
     static final UriCompliance COMPLIANCE = UriCompliance.DEFAULT.with(
             "orchestrator",
             UriCompliance.Violation.SUSPICIOUS_PATH_CHARACTERS,
@@ -25,13 +26,24 @@ final class OrchestratorRequests {
     }
 
     /**
-     * Applies Jetty's default rules to all other paths. Jetty has only one setting for a connector.
+     * Applies Jetty's default rules to a path outside {@code /api}. Jetty itself applies {@link #COMPLIANCE} to every
+     * path, because a connector has only one set of rules.
      *
      * @throws HttpProblem 400 if the path violates them
      */
     static void checkOtherPath(Request request) {
-        for (UriCompliance.Violation violation : request.getHttpURI().getViolations()) {
-            if (!isCompatiblePath(request) && !UriCompliance.DEFAULT.allows(violation)) {
+        if (isCompatiblePath(request)) {
+            return;
+        }
+        HttpURI uri;
+        try {
+            // Jetty does not check the rest of a segment after a semicolon, but our handlers receive it
+            uri = HttpURI.build().path(request.getHttpURI().getPath().replace(";", "%3B"));
+        } catch (IllegalArgumentException e) {
+            throw HttpProblem.badRequest("cannot decode the path");
+        }
+        for (UriCompliance.Violation violation : uri.getViolations()) {
+            if (!UriCompliance.DEFAULT.allows(violation)) {
                 throw HttpProblem.badRequest(violation.getDescription());
             }
         }

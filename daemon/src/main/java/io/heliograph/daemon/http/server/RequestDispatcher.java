@@ -3,7 +3,6 @@ package io.heliograph.daemon.http.server;
 import io.heliograph.daemon.auth.AddressLimiter;
 import io.heliograph.daemon.auth.AuthenticatedCaller;
 import io.heliograph.daemon.auth.Caller;
-import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.fsm.AmbiguousAddressException;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.URLDecoder;

@@ -71,7 +71,7 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
         if (DryRuns.isRequested(request, body)) {
             return CompletableFuture.completedFuture(dryRuns.ofCluster(alias, command));
         }
-        return writes.write(request, () -> append(command)).thenCompose(response -> awaitExclusion(alias, server)
+        return writes.write(request, () -> append(command)).thenCompose(response -> awaitExclusion(node, alias, server)
                 .thenApply(done -> json.withCluster(response, alias)));
     }
 
@@ -110,8 +110,11 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
     /**
      * Lets a script stop a semi-sync replica right after its maintenance begins. After the timeout, the readiness warns
      * instead.
+     *
+     * @param server null for the pause of a cluster, which does not wait
+     * @return completes when the server has left the semi-sync set or has to stay in it, or after five seconds
      */
-    private CompletableFuture<Boolean> awaitExclusion(String alias, @Nullable HostPort server) {
+    public static CompletableFuture<Boolean> awaitExclusion(LocalNode node, String alias, @Nullable HostPort server) {
         long end = System.nanoTime() + EXCLUSION_TIMEOUT.toNanos();
         return Polling.await(
                 end,

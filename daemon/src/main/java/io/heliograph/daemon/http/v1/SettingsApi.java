@@ -113,7 +113,7 @@ public record SettingsApi(
      * Registers a new cluster together with its settings, as one command that is never repeated. A second command
      * enables automatic failover, or applies the settings if another request has registered the cluster first.
      *
-     * @param change of the second command
+     * @param change returns the patch that the second command applies
      * @param prober see {@link #apply}
      * @return a conflict if the cluster is removed before the second command
      */
@@ -170,7 +170,7 @@ public record SettingsApi(
         if (configured instanceof WriteOutcome.Refused refused && refused.reason() == Reason.UNKNOWN_CLUSTER) {
             return removedMeanwhile(alias);
         } else if (added.changed() && configured instanceof WriteOutcome.Unavailable unavailable) {
-            // clients repeat an unavailable write, because it has changed nothing
+            // not a 503: clients would repeat the request, although it has registered the cluster
             return new WriteOutcome.Refused(
                     "automatic failover of " + alias + " was not enabled: " + unavailable.message());
         }

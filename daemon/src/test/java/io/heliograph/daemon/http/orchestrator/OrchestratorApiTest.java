@@ -1,14 +1,20 @@
 package io.heliograph.daemon.http.orchestrator;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.heliograph.command.Command;
+import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
+import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.raft.RaftRole;
 import io.heliograph.testing.FreePorts;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -179,6 +185,59 @@ class OrchestratorApiTest {
     }
 
     @Test
+    void when_a_downtime_begins_then_the_maintenance_has_its_owner_and_reason() throws Exception {
+        useRealClock();
+        monitorLab();
+
+        node.client.get("/api/begin-downtime/db2/3311/me%0A/new%0Adisk%0A");
+        assertThat(maintenanceReason()).isEqualTo("me: new?disk");
+
+        // the limit falls between the two halves of the emoji
+        String start = "x".repeat(Command.MAX_REASON - "me: ".length() - 1);
+        node.client.get("/api/begin-downtime/db2/3311/me/" + start + "%F0%9F%98%80");
+        assertThat(maintenanceReason()).isEqualTo("me: " + start);
+    }
+
+    @Test
+    void when_a_downtime_begins_with_an_empty_owner_then_it_does_not_end() {
+        HostPort replica = monitorLab();
+
+        node.client.get("/api/begin-downtime/db2/3311/%0A/reboot%0A/1h");
+
+        assertThat(pausedUntil(replica)).isPositive();
+    }
+
+    /** The default node has a fake clock in the past, so each of its downtimes has already expired. */
+    private void useRealClock() throws Exception {
+        node.close();
+        node = TestNode.withLogin("dc1", Map.of("dc1", FreePorts.next()));
+    }
+
+    private String maintenanceReason() {
+        return node.client
+                .get("/v1/clusters/lab1")
+                .json()
+                .at("/monitoring/maintenance/0/reason")
+                .asText();
+    }
+
+    /** The controller does not run, so the replica stays in the set until the wait times out. */
+    @Test
+    void when_a_downtime_begins_then_the_response_waits_for_the_replica_to_leave_the_semi_sync_set() throws Exception {
+        useRealClock();
+        List<HostPort> servers = List.of(HostPort.parse("db1:1"), HostPort.parse("db2:1"), HostPort.parse("db3:1"));
+        node.state.setMaster("orders", "db1:1");
+        node.monitor("orders", Monitoring.Kind.MYSQL, servers);
+        node.setPolicy(FailoverPolicy.lossless(new SemiSync(servers, 1, 1), List.of()));
+        long start = System.nanoTime();
+
+        assertThat(node.client.get("/api/begin-downtime/db2/1/me/reboot").status())
+                .isEqualTo(200);
+
+        assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(Duration.ofSeconds(5));
+    }
+
+    @Test
     void when_orchestrator_client_searches_then_its_line_feed_is_ignored() {
         monitorLab();
 
@@ -191,6 +250,9 @@ class OrchestratorApiTest {
                 "/v1/clusters/lab1%0A",
                 "/v1/kv/a%2Fb",
                 "/v1/kv/a%25b",
+                "/v1/clusters/a;%0Ab",
+                "/v1/kv/a;%2Fb",
+                "/v1/kv/a;%00",
                 "/health/live%0A",
                 "/%61pi/master/lab1%0A"
             })
@@ -229,6 +291,7 @@ class OrchestratorApiTest {
         "begin-maintenance/db2/3311/me%0A/why%0A, heliograph maintenance",
         "start-slave/db2/3311, heliograph rejoin",
         "forget/db2/3311, --remove-server",
+        "forget-cluster/db2:3311, --remove-server",
         "tags/db2/3311, no replacement"
     })
     void when_a_command_is_not_supported_then_the_error_names_its_replacement(String path, String replacement) {
@@ -238,6 +301,23 @@ class OrchestratorApiTest {
 
         assertThat(reply.json().path("Code").asText()).isEqualTo("ERROR");
         assertThat(reply.json().path("Message").asText()).contains(replacement);
+    }
+
+    @Test
+    void when_a_replica_is_dead_then_the_topology_lists_it_as_unknown() throws Exception {
+        HostPort dead = new HostPort("127.0.0.1", FreePorts.next());
+        try (FakeDatabase master = new FakeDatabase(1, true);
+                TestNode monitor = TestNode.monitoring()) {
+            monitor.state.setMaster("lab1", master.address().toString());
+            monitor.monitor("lab1", Monitoring.Kind.MYSQL, List.of(master.address(), dead));
+
+            await().untilAsserted(() -> assertThat(monitor.client
+                            .get("/api/topology/lab1")
+                            .json()
+                            .path("Details")
+                            .asText())
+                    .endsWith(",rw]\n- " + dead + " [unknown,last_check_invalid,unknown,unknown]"));
+        }
     }
 
     /** Returns the replica. */

@@ -1,6 +1,7 @@
 package io.heliograph.it.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.servers.Commands;
@@ -204,6 +205,18 @@ class SaveErrantIT {
         replay(saved, "", "mariadb", servers.server(1).address());
         assertThat(servers.query(1, NOTES)).isEqualTo("large,compr,prepa");
         assertThat(servers.query(1, "select count(*) from defined")).isEqualTo("0");
+    }
+
+    @Test
+    void when_a_saved_event_is_damaged_then_it_does_not_replay() throws Exception {
+        start(1);
+        servers.run(1, insert("right"), "truncate t");
+        Run saved = save(1, "0-1:2-2").saves("0-1:2-2");
+        String events = Files.readString(saved.file(), StandardCharsets.ISO_8859_1);
+        Files.writeString(saved.file(), events.replace("right", "wrong"), StandardCharsets.ISO_8859_1);
+
+        assertThatThrownBy(() -> replay(saved, "", "mariadb", servers.server(1).address()))
+                .hasMessageContaining("crc check failed");
     }
 
     @Test

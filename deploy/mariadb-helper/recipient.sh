@@ -17,8 +17,8 @@ is_running() {
     exit(F_UNLCK == unpack "s", $lock)' "$data/aria_log_control"
 }
 
-changed() {
-  failure=75
+fail_as_changed() {
+  exit_code=75
   fail "the server $*; nothing was erased"
 }
 
@@ -78,19 +78,19 @@ start_and_wait() {
 stop_if_unchanged() {
   local gtid end log position
   if [ "$expected_state" = stopped ]; then
-    if is_running || sql 'do 0' 2>/dev/null; then changed "is running"; fi
+    if is_running || sql 'do 0' 2>/dev/null; then fail_as_changed "is running"; fi
     stop_and_wait
     return
   fi
-  is_running || changed "is stopped"
+  is_running || fail_as_changed "is stopped"
   check_connection
   end="$(sql 'show master status')"
   read -r log position _ <<<"$end"
   [[ -z "$end" || "${log##*.} $position" =~ ^[0-9]+\ [0-9]+$ ]] ||
     fail "the server reports an invalid binary log position"
-  [[ "$(sql 'select @@global.read_only')" =~ ^(1|ON|NO_LOCK.*)$ ]] || changed "is writable"
+  [[ "$(sql 'select @@global.read_only')" =~ ^(1|ON|NO_LOCK.*)$ ]] || fail_as_changed "is writable"
   gtid="$(gtid_history | unexpected_gtid)"
-  [ -z "$gtid" ] || changed "has the new transaction $gtid"
+  [ -z "$gtid" ] || fail_as_changed "has the new transaction $gtid"
   stop_and_wait
   # Privileged clients write in spite of read_only, and a shutdown releases any lock that could hold them back.
   # So look again.
@@ -99,7 +99,7 @@ stop_if_unchanged() {
     fail "cannot read the last transactions in $binary_log.*; the server was restarted, and nothing was erased"
   elif [ -n "$gtid" ]; then
     start_and_wait
-    changed "committed $gtid while it was stopping, and was restarted"
+    fail_as_changed "committed $gtid while it was stopping, and was restarted"
   fi
 }
 
@@ -123,7 +123,7 @@ rebuild() {
   stop_if_unchanged
 
   echo "progress: 0 $4"
-  failure=1
+  exit_code=1
   # MariaDB does not start without the schema mysql, which therefore goes first and comes back last, each in one rename.
   rm -rf "$staging"
   [ ! -e "$data/mysql" ] || mv -T "$data/mysql" "$staging"

@@ -85,10 +85,10 @@ first_path() { find "$data" -name lost+found -prune -o \( "$@" \) -print -quit 2
 ) >/dev/null &
 watchdog=$!
 
-# Whatever fails, the exit code is $failure.
+# Whatever fails, the exit code is $exit_code.
 # shellcheck disable=SC2034 # the trap reads them
-failure=69 status=0
-trap 'status=$?; kill "$watchdog" || true; exit $((status ? failure : 0))' EXIT
+exit_code=69 status=0
+trap 'status=$?; kill "$watchdog" || true; exit $((status ? exit_code : 0))' EXIT
 trap 'exit 1' HUP INT PIPE TERM
 
 . "$here/donor.sh"

@@ -26,7 +26,7 @@ public final class OrchestratorReplacements {
             case "discover", "async-discover" -> "heliograph cluster add ALIAS MASTER --discover";
             case "forget" -> CONFIGURE + "--remove-server SERVER";
             case "register-candidate" -> CONFIGURE + "with --prefer SERVER or --no-promote SERVER";
-            case "enable-semi-sync-master", "enable-semi-sync-replica" -> CONFIGURE + "--auto-failover";
+
             case "graceful-master-takeover", "graceful-master-takeover-auto" -> "heliograph switchover ALIAS";
             case "recover", "recover-lite", "force-master-failover" -> "heliograph failover ALIAS";
             case "force-master-takeover" -> "heliograph failover ALIAS --candidate SERVER";
@@ -38,7 +38,7 @@ public final class OrchestratorReplacements {
             case "start-replica",
                     "reattach-replica",
                     "reattach-replica-master-host" -> "heliograph rejoin ALIAS SERVER";
-            case "gtid-errant-reset-master", "gtid-errant-inject-empty" -> "heliograph rebuild ALIAS SERVER";
+            case "gtid-errant-reset-master", "gtid-errant-inject-empty" -> "the remedy that " + SHOW + " prints";
             case "can-replicate-from", "can-replicate-from-gtid" -> "heliograph doctor ALIAS";
             case "check-global-recoveries", "replication-analysis", "downtimed" -> "heliograph status";
             case "all-instances", "search" -> "heliograph cluster export";
@@ -59,6 +59,8 @@ public final class OrchestratorReplacements {
                     "set-writeable",
                     "flush-binary-logs",
                     "purge-binary-logs",
+                    "enable-semi-sync-master",
+                    "enable-semi-sync-replica",
                     "disable-semi-sync-master",
                     "disable-semi-sync-replica" -> "the SQL statement on that server";
             default -> command.matches("(relocate|repoint|move|match|take)(-.*)?")

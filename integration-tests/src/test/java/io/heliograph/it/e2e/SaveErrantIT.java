@@ -2,6 +2,7 @@ package io.heliograph.it.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.servers.Commands;
@@ -217,6 +218,20 @@ class SaveErrantIT {
 
         assertThatThrownBy(() -> replay(saved, "", "mariadb", servers.server(1).address()))
                 .hasMessageContaining("crc check failed");
+    }
+
+    @Test
+    void when_an_event_is_damaged_or_the_numbers_go_backwards_then_the_save_fails() throws Exception {
+        start(1, "--gtid-strict-mode=0");
+        servers.run(1, insert("right"), "flush binary logs");
+        servers.run(
+                1, "set gtid_domain_id = 6, gtid_seq_no = 100", insert("high"), "set gtid_seq_no = 50", insert("low"));
+        Path log = data(1).resolve("binlog.000001");
+        String events = Files.readString(log, StandardCharsets.ISO_8859_1);
+        Files.writeString(log, events.replace("right", "wrong"), StandardCharsets.ISO_8859_1);
+
+        assertAll(() -> save(1, "0-1:2-2").fails("checksum"), () -> save(1, "6-1:1-50")
+                .fails("go backwards"));
     }
 
     @Test

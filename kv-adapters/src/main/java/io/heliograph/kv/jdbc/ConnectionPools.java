@@ -94,7 +94,7 @@ final class ConnectionPools implements AutoCloseable {
         properties.putAll(settings.dialect().driverProperties(settings.timeout()));
         if (settings.dialect() == Dialect.POSTGRESQL
                 && !settings.option("sslmode").equals(Optional.of("verify-full"))) {
-            // otherwise, whoever responds at that address can request the password in plain text
+            // otherwise, an impostor at that address can request the password in plain text
             properties.put("requireAuth", "!password");
         }
         String url = settings.dialect().driverUrl(settings.url());

@@ -99,8 +99,8 @@ record BinlogEvent(ByteBuf bytes) {
             return !GtidSet.parse(origin + ":" + number).intersection(set).isEmpty();
         }
 
-        /** The numbers that cannot follow in the same log. */
-        GtidSet passed() {
+        /** This number, and on MariaDB all lower numbers of its origin. None of them should follow in the log. */
+        GtidSet usedNumbers() {
             return GtidSet.parse(origin + (skipsNumbers ? ":1-" : ":") + number);
         }
     }

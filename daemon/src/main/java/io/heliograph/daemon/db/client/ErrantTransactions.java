@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,9 @@ public final class ErrantTransactions {
 
     /** In characters. Each gap in a GTID set takes memory and time. */
     private static final int MAX_GTID_SET = 1 << 15;
+
+    /** The CRC-32 of any bytes that end with their own CRC-32, in little-endian order. */
+    private static final long CRC_RESIDUE = 0x2144DF1CL;
 
     private final HostPort server;
     private final DatabaseLogin login;
@@ -71,7 +75,8 @@ public final class ErrantTransactions {
             for (int i = firstLog(session, logs, errant); i < logs.size(); i++) {
                 GtidSet after =
                         i + 1 == logs.size() ? errant : errant.intersection(gtidsBefore(session, logs.get(i + 1)));
-                if (!after.contains(before) || !before.contains(after)) {
+                boolean isSame = after.contains(before) && before.contains(after);
+                if (!isSame) {
                     missing = bounded(
                             missing.union(new LogCopy(errant, after.subtract(before), file).run(probe, logs.get(i))));
                 }
@@ -140,6 +145,9 @@ public final class ErrantTransactions {
         private final AtomicLong packets = new AtomicLong();
         private GtidSet missing;
 
+        /** The errant numbers below those of the transactions that were not copied. */
+        private GtidSet overtaken = GtidSet.NONE;
+
         private boolean hasFormat;
         private boolean hasChecksums;
 
@@ -151,6 +159,7 @@ public final class ErrantTransactions {
         // the current event
         private boolean isWanted;
         private long outstandingBytes;
+        private final CRC32 checksum = new CRC32();
 
         /** @param expected the errant transactions that this log should have */
         LogCopy(GtidSet errant, GtidSet expected, SavedFile file) {
@@ -196,12 +205,32 @@ public final class ErrantTransactions {
                 }
                 outstandingBytes = event.length();
                 isWanted = begin(event);
+                checksum.reset();
             }
             outstandingBytes -= part.readableBytes();
             if (isWanted) {
                 file.append(part);
+                verify(part);
             }
             return true;
+        }
+
+        /** A server changes the format description when it sends it, so only transactions are verified. */
+        private void verify(ByteBuf part) throws ServerError {
+            checksum.update(part.nioBuffer());
+            if (current != null && hasChecksums && outstandingBytes == 0 && checksum.getValue() != CRC_RESIDUE) {
+                throw new ServerError("an event in its binary log has a wrong checksum");
+            }
+        }
+
+        /** MariaDB reports only the last GTID of an origin, which hides an earlier transaction with a higher number. */
+        private void requireOrder(BinlogEvent.Gtid gtid) throws ServerError {
+            if (current == null) {
+                overtaken = overtaken.union(gtid.usedNumbers().intersection(errant));
+            } else if (gtid.isIn(overtaken)) {
+                throw new ServerError("the sequence numbers of " + gtid.origin()
+                        + " go backwards, so it may have further errant transactions");
+            }
         }
 
         /** Returns whether the event belongs in the file. */
@@ -216,6 +245,7 @@ public final class ErrantTransactions {
                 endTransaction();
                 current = next.isIn(errant) ? next : null;
                 currentStart = file.length();
+                requireOrder(next);
             }
             if (current == null || event.isBetweenTransactions()) {
                 return false;
@@ -226,7 +256,7 @@ public final class ErrantTransactions {
 
         private void endTransaction() throws ServerError {
             if (current != null) {
-                missing = bounded(missing.subtract(current.passed()));
+                missing = bounded(missing.subtract(current.usedNumbers()));
             }
         }
 

@@ -571,6 +571,7 @@ abstract class StoreAdapterContract {
         assertThat(deliver(deletion(head, 9))).isEqualTo(DELIVERED);
 
         assertThat(store.read(tree))
+                .filteredOn(entry -> !entry.key().endsWith("/makes-the-table")) // of writeManually, in an SQL store
                 .allMatch(entry -> entry.value().equals("theirs"))
                 .extracting(StoredEntry::key)
                 .containsExactlyInAnyOrderElementsOf(foreign);

@@ -242,6 +242,8 @@ class DoctorCommandTest {
         assertThat(run("cluster configure orders --auto-failover --max-data-loss 5s")
                         .exitCode())
                 .isZero();
+        // otherwise, the leader can repair the variable before the doctor reads it
+        assertThat(run("pause orders --for 1h").exitCode()).isZero();
         two.variables.put("slave_net_timeout", "60");
 
         assertThat(run("doctor orders").out())

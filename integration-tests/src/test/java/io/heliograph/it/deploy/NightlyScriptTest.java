@@ -34,6 +34,8 @@ class NightlyScriptTest {
         for (String name : List.of("install-servers.sh", "run-tests.sh", "faults.sh", "traffic.sh", "with-docker.sh")) {
             fake(name, "exit 0");
         }
+        Files.createDirectory(root.resolve("deploy"));
+        fake("../deploy/test-rebuild-hooks.sh", "exit 0");
     }
 
     private void fake(String name, String commands) throws IOException {

@@ -124,12 +124,12 @@ final class Convergence {
     void awaitStores(FaultStores stores) throws InterruptedException {
         for (FaultNode node : running()) {
             for (FaultStores.Store store : stores.of(node.id())) {
-                String inStore = "&store=" + store.type();
-                if (!within(STORE_TIMEOUT, () -> entries(node, "").equals(entries(node, inStore)))) {
-                    findings.add(
-                            Violation.other("the " + store.type() + " of " + node + " differs from the desired state "
-                                    + STORE_TIMEOUT.toSeconds() + " s after all faults ended: " + entries(node, inStore)
-                                    + " instead of " + entries(node, "")));
+
+                if (!within(STORE_TIMEOUT, () -> entries(node, "").equals(delivered(node, store.type())))) {
+                    findings.add(Violation.other("the " + store.type() + " of " + node
+                            + " differs from the desired state "
+                            + STORE_TIMEOUT.toSeconds() + " s after all faults ended: " + delivered(node, store.type())
+                            + " instead of " + entries(node, "")));
                 }
             }
         }
@@ -139,7 +139,7 @@ final class Convergence {
     List<FinalState> collectStates() throws InterruptedException {
         Map<FaultNode, List<MasterChange>> changes = new LinkedHashMap<>();
         for (FaultNode node : running()) {
-            within(STORE_TIMEOUT, () -> entries(node, "").equals(entries(node, "&store=internal")));
+            within(STORE_TIMEOUT, () -> entries(node, "").equals(delivered(node, "internal")));
             List<MasterChange> listed = Monitor.changes(client, node);
             changes.put(node, listed == null ? List.of() : listed);
         }
@@ -157,11 +157,38 @@ final class Convergence {
                         status.path("lastApplied").asLong(),
                         status.path("stateDigest").asText(),
                         entries(node, "").orElse(Map.of()),
-                        entries(node, "&store=internal").orElse(Map.of()),
+                        delivered(node, "internal").orElse(Map.of()),
                         listed));
             }
         });
         return states;
+    }
+
+    /**
+     * Returns the entries of a store. A node updates the keys of a removed cluster, but does not create them. So these
+     * keys count as delivered if the store has none of them.
+     */
+    private Optional<Map<String, Versioned>> delivered(FaultNode node, String store) {
+        return entries(node, "&store=" + store).map(stored -> {
+            Set<String> present = stored.keySet().stream()
+                    .filter(Requests::isTransient)
+                    .map(Convergence::aliasOf)
+                    .collect(Collectors.toSet());
+            entries(node, "").orElse(Map.of()).forEach((key, entry) -> {
+                if (Requests.isTransient(key) && !present.contains(aliasOf(key)) && isRemoved(node, aliasOf(key))) {
+                    stored.put(key, entry);
+                }
+            });
+            return stored;
+        });
+    }
+
+    private static String aliasOf(String key) {
+        return key.substring(Requests.MASTERS.length()).split("/", 2)[0];
+    }
+
+    private boolean isRemoved(FaultNode node, String alias) {
+        return client.get(node, "/v1/clusters/" + alias).join().status() == 404;
     }
 
     private Optional<Map<String, Versioned>> entries(FaultNode node, String parameters) {

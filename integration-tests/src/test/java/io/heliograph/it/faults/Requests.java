@@ -5,6 +5,7 @@ import io.heliograph.it.faults.Client.End;
 import io.heliograph.it.faults.Client.Response;
 import io.heliograph.it.faults.Operation.Kind;
 import io.heliograph.it.faults.Operation.Outcome;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -93,14 +94,17 @@ final class Requests {
         return send(node, intent, "GET", "/v1/kv/" + key, null);
     }
 
+    /** The nodes probe some of these addresses, so all are closed ports on loopback. */
     private static String uniqueMaster(long id) {
-        return "10.%d.%d.%d:3306".formatted(id >> 16 & 255, id >> 8 & 255, id & 255);
+        return "127.%d.%d.%d:1".formatted(id >> 16 & 255, id >> 8 & 255, id & 255);
     }
 
     private CompletableFuture<Operation> send(
             FaultNode node, Intent intent, String method, String path, @Nullable String body) {
         long start = clock.getAsLong();
-        return client.send(node.url(), method, path, body, Client.TIMEOUT).thenApply(response -> {
+        // an add can wait for the log twice: for a barrier, and for its commit
+        Duration timeout = Client.TIMEOUT.multipliedBy(intent.kind() == Kind.ADD ? 2 : 1);
+        return client.send(node.url(), method, path, body, timeout).thenApply(response -> {
             Operation operation = operation(node, intent, start, clock.getAsLong(), response);
             history.add(operation);
             checkResponse(operation, response);

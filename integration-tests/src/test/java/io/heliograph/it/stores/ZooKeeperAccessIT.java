@@ -5,6 +5,7 @@ import static io.heliograph.it.stores.WriteSets.cluster;
 import static io.heliograph.it.stores.WriteSets.stored;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.heliograph.it.servers.ZooKeeperServer;
 import io.heliograph.kv.Owner;
@@ -16,10 +17,12 @@ import io.heliograph.kv.WriteSet;
 import io.heliograph.kv.zookeeper.ZooKeeperAccessSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperStoreAdapter;
+import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
@@ -195,5 +198,31 @@ class ZooKeeperAccessIT {
 
     private static byte[] bytes(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
+    }
+
+    @Test
+    void when_the_server_refuses_watches_then_that_is_a_problem_until_it_accepts_them() throws Exception {
+        try (WatchRefusingProxy proxy = new WatchRefusingProxy(HostPort.parse(server.connectString()));
+                StoreAdapter store = ZooKeeperStoreAdapter.open(new ZooKeeperSettings(
+                        "test",
+                        OWNER,
+                        proxy.connectString() + root,
+                        new ZooKeeperAccessSettings(null, false, null),
+                        LONG_TIMEOUT))) {
+            Callable<String> problem = () -> {
+                store.ping();
+                return store.watchProblem();
+            };
+            store.watch(List.of("a"), key -> {});
+
+            await().atMost(Patience.seconds(40))
+                    .ignoreException(StoreException.class)
+                    .until(problem, text -> text.contains("watching"));
+            proxy.permitWatches();
+
+            await().atMost(Patience.seconds(40))
+                    .ignoreException(StoreException.class)
+                    .until(problem, String::isEmpty);
+        }
     }
 }

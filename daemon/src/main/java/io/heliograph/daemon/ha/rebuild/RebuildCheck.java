@@ -4,6 +4,7 @@ import io.heliograph.command.Placement;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Rebuild.Method;
 import io.heliograph.command.RoleState;
+import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
@@ -274,9 +275,9 @@ public final class RebuildCheck {
     private Optional<Blocker> checkErrant() {
         boolean hasUnlistedData =
                 recipient.isReachable() && recipient.server().executed().isEmpty() && !isEmpty(server);
-        boolean isUnknown =
-                ((isStopped() || hasUnlistedData) && !roles.of(server).isIncomplete())
-                        || (roles.of(server).verdict().hasUnknownData() && !isEmpty(server));
+        boolean isUnknown = ((isStopped() || hasUnlistedData || hasForgottenErrantGtids())
+                        && !roles.of(server).isIncomplete())
+                || (roles.of(server).verdict().hasUnknownData() && !isEmpty(server));
         if (options.discardsErrant()) {
             return Optional.empty();
         } else if (isUnknown) {
@@ -288,6 +289,15 @@ public final class RebuildCheck {
         return errant().isEmpty() || site.hooks().contains(Hook.PRE_REBUILD)
                 ? Optional.empty()
                 : blocker(Kind.ERRANT_TRANSACTIONS, server, RebuildText.needsSaving(errant()));
+    }
+
+    /** {@code RESET MASTER} erases the GTIDs and the binary logs of errant transactions, but not their rows. */
+    private boolean hasForgottenErrantGtids() {
+        ServerStatus status = recipient.server();
+        return roles.of(server).verdict() instanceof Verdict.Diverged diverged
+                && !isEmpty(server)
+                && !status.allTransactions()
+                        .contains(GtidSet.parse(diverged.gtids()).of(status.id()));
     }
 
     /** A schema that was created without the binary log leaves no errant transaction. */

@@ -740,4 +740,14 @@ class RebuildScenarioTest extends Scenario {
 
         sim.expectAlways("it copies", 45_000, () -> rebuildOf(last).phase() == Phase.COPYING);
     }
+
+    @Test
+    void when_a_diverged_server_has_reset_its_gtids_and_written_again_then_its_rebuild_needs_the_operators_consent() {
+        startWithErrantOldMaster(three(MYSQL));
+        db1.resetGtids();
+        db1.writeAsAdmin(transaction -> {});
+        sim.run(3_000);
+
+        assertThat(refusalOf("rebuild orders db1:3306")).containsExactly(Kind.ERRANT_TRANSACTIONS);
+    }
 }

@@ -3,12 +3,12 @@
 #
 #   integration-tests/install-servers.sh [NAME...]
 #
-#   NAME  consul, zookeeper, etcd, mariadb, postgresql, mysql-8.0, mysql-8.4, mysql-9, kubernetes, kube-proxy, coredns, chromium, haproxy,
+#   NAME  consul, zookeeper, etcd, mariadb, mariadb-11.8, postgresql, mysql-8.0, mysql-8.4, mysql-9, kubernetes, kube-proxy, coredns, chromium, haproxy,
 #         pgbouncer, promtool, mariadb-backup, mysqlbinlog, sshd, openssl, curl, jq, cc, shellcheck, namespaces (ip and nft), or packaging
 #         (what a release needs); all of them by default
 #
-# Keeps what is installed already, so a second run is quick. Unpacks Consul, MySQL, promtool, etcd, CoreDNS and Kubernetes into
-# integration-tests/.servers; all but Consul, MySQL 9 and promtool need micromamba. The others are Debian packages and need root, or sudo
+# Keeps what is installed already, so a second run is quick. Unpacks Consul, MariaDB 11.8, MySQL, promtool, etcd, CoreDNS and Kubernetes into
+# integration-tests/.servers; all but Consul, MariaDB, MySQL 9 and promtool need micromamba. The others are Debian packages and need root, or sudo
 # without a password. If a server cannot be installed, its tests print "skipped: needs ..."; with CI=true the exit code is 1. Starts no
 # services.
 set -uo pipefail
@@ -19,6 +19,7 @@ log="$servers/install.log"
 policy=/usr/sbin/policy-rc.d
 policy_mark="written by Heliograph's install-servers.sh"
 consul_suite=bullseye
+mariadb_suite=trixie
 mysql_suite=sid
 kubernetes_release=1.34
 
@@ -56,6 +57,7 @@ is_installed() {
   case "$1" in
     zookeeper) [ -n "${ZOOKEEPER_CLASSPATH:-}" ] || [ -r /usr/share/java/zookeeper.jar ] ;;
     mariadb) have_program MARIADBD mariadbd && have_program MARIADB_INSTALL_DB mariadb-install-db ;;
+    mariadb-11.8) have_program MARIADBD_V11_8 mariadbd-11.8 && have_program MARIADB_INSTALL_DB_V11_8 mariadb-install-db-11.8 ;;
     postgresql) have_postgresql ;;
     mysql-8.0) have_program MYSQLD_V8_0 mysqld-8.0 ;;
     mysql-8.4) have_program MYSQLD_V8_4 mysqld-8.4 ;;
@@ -221,26 +223,63 @@ fetch_promtool() {
   rm -rf "$servers/prometheus"
 }
 
-# No release of Debian has MySQL, but the development suite has. It runs with its own libraries, libc included.
-fetch_mysql() {
-  local apt="$servers/apt" sources package root="$servers/mysql"
-  say "downloading mysql"
+# Unpacks packages of another suite with all their libraries, libc included. $1: the directory; $2: the suite; the other arguments are
+# the packages.
+unpack_with_libraries() {
+  local apt="$servers/apt" root="$1" suite="$2" sources package
+  shift 2
   rm -rf "$root"
   mkdir -p "$apt/lists/partial" "$apt/cache/archives/partial" "$root"
   : >"$apt/status"
-  sources="$(sources_of_other_suite "$apt/other" "$mysql_suite")"
+  sources="$(sources_of_other_suite "$apt/other" "$suite")"
   local options=(
     -o "Dir::Etc::sourcelist=$sources" -o Dir::Etc::sourceparts=- -o "Dir::State::status=$apt/status"
     -o "Dir::State::lists=$apt/lists" -o "Dir::Cache=$apt/cache" -o Acquire::Languages=none -o Debug::NoLocking=1
     -o Acquire::Retries=5
   )
   apt-get -q "${options[@]}" update >>"$log" 2>&1
-  apt-get -q -y "${options[@]}" --no-install-recommends --download-only install mysql-server-core >>"$log" 2>&1
+  apt-get -q -y "${options[@]}" --no-install-recommends --download-only install "$@" >>"$log" 2>&1
   for package in "$apt"/cache/archives/*.deb; do
     dpkg -x "$package" "$root" >>"$log" 2>&1
   done
   rm -rf "$apt"
   mkdir -p "$servers/bin"
+}
+
+# Debian 13 has MariaDB 11.8. Its mariadb-install-db runs other programs by their paths, so scripts take their places.
+fetch_mariadb() {
+  local root="$servers/mariadb-11.8" program
+  say "downloading mariadb 11.8"
+  unpack_with_libraries "$root" "$mariadb_suite" mariadb-server-core mariadb-client-core
+  for program in "$root"/usr/{sbin/mariadbd,bin/my_print_defaults,bin/resolveip}; do
+    mv "$program" "$program.real" 2>>"$log" || continue
+    cat >"$program" <<'END'
+#!/bin/sh
+# Runs a program of MariaDB with the libraries that belong to it
+libraries="$(dirname "$0")/../lib/$(uname -m)-linux-gnu"
+exec "$libraries"/ld-linux-*.so.* --library-path "$libraries" "$0.real" "$@"
+END
+    chmod +x "$program"
+  done
+  for program in sbin/mariadbd bin/mariadb-install-db; do
+    cat >"$servers/bin/${program#*/}-11.8" <<END
+#!/bin/sh
+usr="\$(dirname "\$(dirname "\$(readlink -f "\$0")")")/mariadb-11.8/usr"
+exec "\$usr/$program" "\$@" --basedir="\$usr"
+END
+    chmod +x "$servers/bin/${program#*/}-11.8"
+  done
+  "$servers/bin/mariadbd-11.8" --no-defaults --version >>"$log" 2>&1 || {
+    say "cannot run mariadb 11.8: see $log"
+    rm -rf "$servers"/bin/{mariadbd,mariadb-install-db}-11.8 "$root"
+  }
+}
+
+# No release of Debian has MySQL, but the development suite has.
+fetch_mysql() {
+  local root="$servers/mysql"
+  say "downloading mysql"
+  unpack_with_libraries "$root" "$mysql_suite" mysql-server-core
   cat >"$servers/bin/mysqld-9" <<'END'
 #!/bin/sh
 # Runs MySQL with the libraries that belong to it
@@ -298,7 +337,7 @@ fetch_programs() {
 
 # --- main ---------------------------------------------------------------------------------------------------------
 
-all=(consul zookeeper etcd mariadb postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes kube-proxy coredns chromium haproxy pgbouncer promtool
+all=(consul zookeeper etcd mariadb mariadb-11.8 postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes kube-proxy coredns chromium haproxy pgbouncer promtool
   openssl curl jq cc shellcheck mariadb-backup mysqlbinlog sshd namespaces packaging)
 [ $# -gt 0 ] || set -- "${all[@]}"
 for name in "$@"; do
@@ -318,6 +357,7 @@ for name in "$@"; do
   case "$name" in
     consul) is_debian && fetch_consul ;;
     promtool) is_debian && fetch_promtool ;;
+    mariadb-11.8) is_debian && fetch_mariadb ;;
     mysql-9) is_debian && fetch_mysql ;;
     mysql-8.*) has_micromamba "$name" && fetch_mysql_release "${name#mysql-}" ;;
     kubernetes) fetch_programs "$name" 'etcd kubectl kube-apiserver' etcd kubernetes-{server,client}="$kubernetes_release" ;;

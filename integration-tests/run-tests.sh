@@ -78,7 +78,7 @@ case "$suite" in
     unit_tags='ci & !quick'
     integration_tags='ci & !quick'
     ;;
-  ha) servers=(mariadb postgresql mysql-8.0 mysql-8.4 mysql-9 mariadb-backup mysqlbinlog sshd chromium openssl curl cc) ;;
+  ha) servers=(mariadb mariadb-11.8 postgresql mysql-8.0 mysql-8.4 mysql-9 mariadb-backup mysqlbinlog sshd chromium openssl curl cc) ;;
   raft) servers=(consul zookeeper mariadb postgresql openssl) ;;
   stores) servers=(consul zookeeper etcd kubernetes mariadb postgresql mysql-9 openssl) ;;
   interfaces)

@@ -13,7 +13,7 @@
 #   --hook       the promotion script calls Heliograph, which otherwise detects the promotion
 #   --reparent   Heliograph runs the switchovers and failovers, without the promotion script; implies --semi-sync
 #   --async      with --reparent: no semi-synchronous replication; a failover may lose the last five seconds before a master died
-#   --server S   with --reparent, --endurance or --pools: mariadb (default), mysql-8.0, mysql-8.4 or mysql-9
+#   --server S   with --reparent, --endurance or --pools: mariadb (default), mariadb-11.8 (not with --endurance), mysql-8.0, mysql-8.4 or mysql-9
 #   --common     instead of Heliograph, the promotion script publishes the master, and HAProxy is reloaded
 #   --picture F  draw the first failover after a master is killed into this SVG file
 #   --logs D     keep the logs of the nodes in this directory
@@ -107,8 +107,9 @@ done
 [ "$pools" = no ] || [ -z "$rounds$scenario_option" ] || fail "--pools excludes ${scenario_option:---endurance}"
 [ "$practice$async" != reparentno ] || semi_sync=yes
 [ "$async" = no ] || [ "$practice$semi_sync" = reparentno ] || fail "--async needs --reparent, and excludes --semi-sync"
-[[ "$server" =~ ^(mariadb|mysql-(8\.0|8\.4|9))$ ]] || fail "--server must be mariadb, mysql-8.0, mysql-8.4 or mysql-9, not '$server'"
+[[ "$server" =~ ^(mariadb(-11\.8)?|mysql-(8\.0|8\.4|9))$ ]] || fail "--server must be mariadb, mariadb-11.8, mysql-8.0, mysql-8.4 or mysql-9, not '$server'"
 [ "$server" = mariadb ] || [ "$practice" = reparent ] || fail "--server $server needs --reparent, --endurance or --pools"
+[ "$server" != mariadb-11.8 ] || [ -z "$rounds" ] || fail "--endurance excludes --server $server: it rebuilds with the installed mariadb-backup"
 [ -n "$seed" ] || seed="$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')"
 [[ "$seed" =~ ^[0-9]{1,18}$ ]] || fail "--seed must be a number, not '$seed'"
 [[ "$minutes" =~ ^([0-9]|[1-5][0-9]|60)(\.[0-9]{1,3})?$ ]] || fail "--minutes must be a number up to 60, not '$minutes'"

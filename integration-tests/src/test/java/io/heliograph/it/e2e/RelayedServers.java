@@ -6,6 +6,7 @@ import io.heliograph.it.daemon.TcpRelay;
 import io.heliograph.it.servers.Concurrently;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
+import io.heliograph.it.servers.MariaDbServer.Series;
 import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.it.servers.MySqlServer.Release;
 import io.heliograph.it.servers.RealServer;
@@ -60,6 +61,9 @@ final class RelayedServers implements AutoCloseable {
      */
     boolean bypassesRelays;
 
+    /** Of each MariaDB server. Set it before {@link #start}. */
+    Series series = Series.INSTALLED;
+
     RelayedServers(Product product) {
         this.product = product;
     }
@@ -96,10 +100,10 @@ final class RelayedServers implements AutoCloseable {
         String id = "--server-id=" + number;
         String[] ofMariaDb = withOptions(id, "--log-bin", "--log-slave-updates");
         if (!commandPrefix.isEmpty()) {
-            return MariaDbServer.startAt(commandPrefix, "127.0.0.1", FreePorts.next(), ofMariaDb);
+            return MariaDbServer.startAt(series, commandPrefix, "127.0.0.1", FreePorts.next(), ofMariaDb);
         }
         return product == Product.MARIADB
-                ? MariaDbServer.start(ofMariaDb)
+                ? MariaDbServer.start(series, ofMariaDb)
                 : MySqlServer.start(Release.V8_4, withOptions(id, Release.V8_4.semiSyncPlugins()));
     }
 

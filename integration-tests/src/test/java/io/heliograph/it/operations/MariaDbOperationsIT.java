@@ -1,68 +1,14 @@
 package io.heliograph.it.operations;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.Operation;
-import io.heliograph.daemon.db.Outcome;
-import io.heliograph.it.servers.MariaDbReplicas;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 
 @Tag("standalone")
 @Tag("ci")
-class MariaDbOperationsIT extends RealOperationContract {
+class MariaDbOperationsIT extends MariaDbOperationContract {
 
     @Override
     ServerPair start() throws SQLException {
         return RealPair.mariaDb();
-    }
-
-    @Test
-    void when_the_events_of_a_replica_are_disabled_then_it_gets_no_errant_transaction() {
-        String event = servers.createEvent("purge_rows", true);
-        awaitReplicated(1, 2);
-        ((RealPair) servers).administer(2, "set statement sql_log_bin = 0 for alter event " + event + " enable");
-        assertThat(servers.enabledEvents(2)).containsExactly(event);
-        GtidSet before = servers.read(2).position();
-
-        assertThat(run(2, new Operation.DisableEvents())).isEqualTo(Outcome.ok(true));
-
-        assertThat(servers.enabledEvents(2)).isEmpty();
-        assertThat(servers.enabledEvents(1)).containsExactly(event);
-        assertThat(servers.read(2).position()).isEqualTo(before);
-        assertThat(run(2, new Operation.WriteMarker()).value())
-                .as("the session writes to the binary log again")
-                .isNotNull()
-                .isNotEqualTo(before);
-    }
-
-    @Test
-    void when_a_client_can_bypass_read_only_through_nested_roles_then_it_is_named() throws SQLException {
-        RealPair pair = (RealPair) servers;
-        pair.run(
-                1,
-                "set sql_log_bin = 0",
-                "create role dba, deployer",
-                "grant dba to deployer",
-                "grant deployer to " + MariaDbReplicas.APPLICATION);
-        try {
-            assertThat(pair.privilegedUsers())
-                    .as("without the privilege tables")
-                    .isEmpty();
-            pair.administer(1, "grant select on mysql.* to " + MariaDbReplicas.ADMIN);
-            assertThat(pair.privilegedUsers()).doesNotContain(MariaDbReplicas.APPLICATION);
-
-            pair.administer(1, "grant read_only admin on *.* to dba");
-
-            assertThat(pair.privilegedUsers()).contains(MariaDbReplicas.APPLICATION);
-        } finally {
-            pair.run(
-                    1,
-                    "set sql_log_bin = 0",
-                    "drop role dba, deployer",
-                    "revoke select on mysql.* from " + MariaDbReplicas.ADMIN);
-        }
     }
 }

@@ -18,6 +18,7 @@ import io.heliograph.daemon.ha.runtime.AdminConnections;
 import io.heliograph.it.servers.Concurrently;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
+import io.heliograph.it.servers.MariaDbServer.Series;
 import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.it.servers.MySqlServer.Release;
 import io.heliograph.it.servers.RealServer;
@@ -85,7 +86,11 @@ final class RealPair implements ServerPair {
     }
 
     static RealPair mariaDb(String... options) throws SQLException {
-        MariaDbReplicas started = MariaDbReplicas.start(2, with(options, "--master-retry-count=2"));
+        return mariaDb(Series.INSTALLED, options);
+    }
+
+    static RealPair mariaDb(Series series, String... options) throws SQLException {
+        MariaDbReplicas started = MariaDbReplicas.start(series, 2, with(options, "--master-retry-count=2"));
         List<Server> servers = new ArrayList<>();
         for (int number = 1; number <= 2; number++) {
             started.createAdmin(number);

@@ -1,5 +1,6 @@
 package io.heliograph.it.servers;
 
+import io.heliograph.it.servers.MariaDbServer.Series;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -28,16 +29,23 @@ public final class MariaDbReplicas implements AutoCloseable {
 
     private final List<MariaDbServer> servers = new ArrayList<>();
 
+    private final Series series;
     private final List<String> moreOptions;
 
-    private MariaDbReplicas(List<String> moreOptions) {
+    private MariaDbReplicas(Series series, List<String> moreOptions) {
+        this.series = series;
         this.moreOptions = moreOptions;
     }
 
     public static MariaDbReplicas start(int count, String... moreOptions) throws SQLException {
-        MariaDbReplicas replicas = new MariaDbReplicas(List.of(moreOptions));
+        return start(Series.INSTALLED, count, moreOptions);
+    }
+
+    public static MariaDbReplicas start(Series series, int count, String... moreOptions) throws SQLException {
+        MariaDbReplicas replicas = new MariaDbReplicas(series, List.of(moreOptions));
         replicas.servers.addAll(Concurrently.start(IntStream.rangeClosed(1, count)
-                .<Supplier<MariaDbServer>>mapToObj(number -> () -> MariaDbServer.start(replicas.options(number)))
+                .<Supplier<MariaDbServer>>mapToObj(
+                        number -> () -> MariaDbServer.start(series, replicas.options(number)))
                 .toList()));
         for (int number = 1; number <= count; number++) {
             replicas.configure(number);
@@ -71,7 +79,7 @@ public final class MariaDbReplicas implements AutoCloseable {
     /** Starts one more replica of the first server. */
     public void add() throws SQLException {
         int number = servers.size() + 1;
-        servers.add(MariaDbServer.start(options(number)));
+        servers.add(MariaDbServer.start(series, options(number)));
         configure(number);
     }
 
@@ -160,7 +168,7 @@ public final class MariaDbReplicas implements AutoCloseable {
     public void replace(int number) throws SQLException {
         int port = Integer.parseInt(server(number).address().split(":")[1]);
         server(number).close();
-        servers.set(number - 1, MariaDbServer.startAt(List.of(), "127.0.0.1", port, options(number)));
+        servers.set(number - 1, MariaDbServer.startAt(series, List.of(), "127.0.0.1", port, options(number)));
         createUser(number);
     }
 

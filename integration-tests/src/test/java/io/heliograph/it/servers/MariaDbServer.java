@@ -6,10 +6,23 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 
 /** A MariaDB server with a database and an account for tests. */
 public final class MariaDbServer extends RealServer {
+    /** The release series that users run. */
+    public enum Series {
+        /** Whatever this machine's package has: 10.11 on Debian 12. */
+        INSTALLED(""),
+        V11_8("-11.8");
+
+        /** Follows the names of the server and its programs in {@code install-servers.sh}. */
+        final String suffix;
+
+        Series(String suffix) {
+            this.suffix = suffix;
+        }
+    }
+
     private static final String IMAGE = "mariadb:11";
     private static final int CONTAINER_PORT = 3306;
 
@@ -31,13 +44,18 @@ public final class MariaDbServer extends RealServer {
      * @param options more options of {@code mariadbd}; not for servers in containers
      */
     public static MariaDbServer start(String... options) {
+        return start(Series.INSTALLED, options);
+    }
+
+    /** As {@link #start(String...)}. Only {@link Series#INSTALLED} can run in a container. */
+    public static MariaDbServer start(Series series, String... options) {
         int port = FreePorts.next();
-        Optional<Path> binary = ServerBinaries.mariadbd();
-        Optional<Path> installer = ServerBinaries.mariadbInstallDb();
-        ServerHost host = binary.isPresent() && installer.isPresent()
-                ? process(List.of(), binary.get(), installer.get(), LOOPBACK, port, List.of(options))
-                : container(port);
-        MariaDbServer server = new MariaDbServer(host, LOOPBACK, port);
+        if (series != Series.INSTALLED
+                || (ServerBinaries.mariadbd(series).isPresent()
+                        && ServerBinaries.mariadbInstallDb(series).isPresent())) {
+            return startAt(series, List.of(), LOOPBACK, port, options);
+        }
+        MariaDbServer server = new MariaDbServer(container(port), LOOPBACK, port);
         server.startAndWait();
         return server;
     }
@@ -48,16 +66,23 @@ public final class MariaDbServer extends RealServer {
      * @param commandPrefix put before the server's command line
      */
     public static MariaDbServer startAt(List<String> commandPrefix, String address, int port, String... options) {
-        Path binary = ServerBinaries.mariadbd().orElseThrow(() -> ServerBinaries.missing("mariadb"));
-        Path installer = ServerBinaries.mariadbInstallDb().orElseThrow(() -> ServerBinaries.missing("mariadb"));
-        MariaDbServer server = new MariaDbServer(
-                process(commandPrefix, binary, installer, address, port, List.of(options)), address, port);
+        return startAt(Series.INSTALLED, commandPrefix, address, port, options);
+    }
+
+    /** The same for any series. */
+    public static MariaDbServer startAt(
+            Series series, List<String> commandPrefix, String address, int port, String... options) {
+        MariaDbServer server =
+                new MariaDbServer(process(series, commandPrefix, address, port, List.of(options)), address, port);
         server.startAndWait();
         return server;
     }
 
     private static ServerHost process(
-            List<String> commandPrefix, Path binary, Path installer, String address, int port, List<String> options) {
+            Series series, List<String> commandPrefix, String address, int port, List<String> options) {
+        String name = "mariadb" + series.suffix;
+        Path binary = ServerBinaries.mariadbd(series).orElseThrow(() -> ServerBinaries.missing(name));
+        Path installer = ServerBinaries.mariadbInstallDb(series).orElseThrow(() -> ServerBinaries.missing(name));
         TestDirectory directory = TestDirectory.create("mariadb");
         Path data = directory.path().resolve("data");
         // a server that starts removes the temporary tables of others from a shared directory
@@ -69,7 +94,7 @@ public final class MariaDbServer extends RealServer {
                 "--auth-root-authentication-method=normal",
                 "--skip-test-db"));
         install.addAll(account());
-        Databases.install("mariadb", install, data);
+        Databases.install(name, install, data);
         List<String> command = new ArrayList<>(commandPrefix);
         command.addAll(List.of(
                 binary.toString(),
@@ -122,7 +147,7 @@ public final class MariaDbServer extends RealServer {
 
     /** An account with all privileges and the same password. */
     public String administrator() {
-        return ServerBinaries.mariadbd().isPresent() ? Databases.USER : "root";
+        return ServerBinaries.mariadbd(Series.INSTALLED).isPresent() ? Databases.USER : "root";
     }
 
     public String password() {

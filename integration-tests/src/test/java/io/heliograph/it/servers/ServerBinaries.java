@@ -33,8 +33,8 @@ public final class ServerBinaries {
         return IN_CONTAINERS ? Optional.empty() : find("consul", "CONSUL", "consul");
     }
 
-    static Optional<Path> mariadbd() {
-        return IN_CONTAINERS ? Optional.empty() : find("mariadb", "MARIADBD", "mariadbd");
+    static Optional<Path> mariadbd(MariaDbServer.Series series) {
+        return IN_CONTAINERS ? Optional.empty() : find(series, "MARIADBD", "mariadbd");
     }
 
     /** MySQL itself; {@code mysqld} can be a name of MariaDB. */
@@ -51,8 +51,8 @@ public final class ServerBinaries {
         return find("mariadb", "MARIADB", "mariadb").orElseThrow(() -> missing("mariadb"));
     }
 
-    static Optional<Path> mariadbInstallDb() {
-        return find("mariadb", "MARIADB_INSTALL_DB", "mariadb-install-db");
+    static Optional<Path> mariadbInstallDb(MariaDbServer.Series series) {
+        return find(series, "MARIADB_INSTALL_DB", "mariadb-install-db");
     }
 
     static Path mariadbBackup() {
@@ -203,6 +203,13 @@ public final class ServerBinaries {
             throw new IllegalStateException("this test uses " + server + ", but its suite installs only " + listed
                     + ": move the test to another suite, or add the server in run-tests.sh");
         }
+    }
+
+    private static Optional<Path> find(MariaDbServer.Series series, String variable, String name) {
+        return find(
+                "mariadb" + series.suffix,
+                series == MariaDbServer.Series.INSTALLED ? variable : variable + "_" + series,
+                name + series.suffix);
     }
 
     private static Optional<Path> find(String server, String variable, String name) {

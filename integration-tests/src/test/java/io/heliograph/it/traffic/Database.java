@@ -1,6 +1,7 @@
 package io.heliograph.it.traffic;
 
 import io.heliograph.it.servers.MariaDbServer;
+import io.heliograph.it.servers.MariaDbServer.Series;
 import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.it.servers.MySqlServer.Release;
 import io.heliograph.it.servers.RealServer;
@@ -63,7 +64,7 @@ abstract sealed class Database {
         }
         String host = DataCentre.host(number);
         return switch (settings.server()) {
-            case "mariadb" -> MariaDb.start(settings, inside, host, options);
+            case "mariadb", "mariadb-11.8" -> MariaDb.start(settings, inside, host, options);
             case "mysql-8.0" -> MySql.start(settings, Release.V8_0, inside, host, options);
             case "mysql-8.4" -> MySql.start(settings, Release.V8_4, inside, host, options);
             case "mysql-9" -> MySql.start(settings, Release.V9, inside, host, options);
@@ -198,10 +199,12 @@ abstract sealed class Database {
             } else if (settings.isReparenting()) {
                 options.add("--slave-net-timeout=4");
             }
+            Series series = settings.server().equals("mariadb") ? Series.INSTALLED : Series.V11_8;
             Database database = new MariaDb(
                     settings,
                     host,
-                    MariaDbServer.startAt(inside, host, DataCentre.DATABASE_PORT, options.toArray(String[]::new)));
+                    MariaDbServer.startAt(
+                            series, inside, host, DataCentre.DATABASE_PORT, options.toArray(String[]::new)));
             database.run(
                     "reset master",
                     "set sql_log_bin = 0",

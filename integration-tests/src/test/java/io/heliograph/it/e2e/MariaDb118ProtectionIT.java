@@ -1,0 +1,13 @@
+package io.heliograph.it.e2e;
+
+import io.heliograph.it.servers.MariaDbServer;
+import org.junit.jupiter.api.Tag;
+
+@Tag("standalone")
+@Tag("ha")
+class MariaDb118ProtectionIT extends MariaDbProtectionIT {
+
+    MariaDb118ProtectionIT() {
+        servers.series = MariaDbServer.Series.V11_8;
+    }
+}

@@ -253,10 +253,7 @@ public record Reparent(
         // a failover that replaces a blocked one continues its outage
         List<Step> outage = last == null || last.phase != Phase.DEMOTING
                 ? List.of()
-                : last.timeline.stream()
-                        .filter(step -> step.type() == Step.Type.WRITES_STOPPED)
-                        .limit(1)
-                        .toList();
+                : Step.startOfOutage(last.timeline).stream().toList();
         return new Reparent(index, kind, from, to, phase, unfinished, baseline, progress, reason, caller, outage)
                 .with(timeline);
     }

@@ -29,7 +29,7 @@ public record Step(long time, Type type, String text) {
         CANDIDATE_CHOSEN(5),
         DATA_LOSS(6),
         PUBLISHED(7),
-        /** The master accepts writes. */
+        /** The master is writable. Its commits may still wait for a semi-sync replica. */
         PROMOTED(8),
         REPOINTED(9),
         /** The reparent has had to wait. Only {@link Reparent.Progress#waitingFor} says whether it still does. */
@@ -42,7 +42,11 @@ public record Step(long time, Type type, String text) {
         SAVED(14),
         COPYING(15),
         COPIED(16),
-        FAILED(17);
+        FAILED(17),
+        /** The promoted master can commit: it has its semi-sync replicas, or needs none. */
+        WRITES_RESUMED(18),
+        /** Instead of {@link #WRITES_STOPPED}, if writes stopped at an unknown earlier time. */
+        WRITES_ALREADY_STOPPED(19);
 
         private final int wireId;
 
@@ -65,19 +69,31 @@ public record Step(long time, Type type, String text) {
     }
 
     /**
-     * Returns the milliseconds from {@link Type#WRITES_STOPPED} to {@link Type#PROMOTED}; empty unless the timeline has
-     * both.
+     * Returns for how many milliseconds applications could not commit; see also {@link #isOutageLowerBound}. Empty
+     * unless the timeline has the start of an outage, and a promotion.
      */
     public static Optional<Long> outageMillis(List<Step> timeline) {
-        return timeOf(Type.WRITES_STOPPED, timeline)
-                .flatMap(stopped -> timeOf(Type.PROMOTED, timeline).map(promoted -> Math.max(0, promoted - stopped)));
+        Optional<Step> end = first(Type.WRITES_RESUMED, timeline).or(() -> first(Type.PROMOTED, timeline));
+        return startOfOutage(timeline).flatMap(start -> end.map(last -> Math.max(0, last.time - start.time)));
     }
 
-    private static Optional<Long> timeOf(Type type, List<Step> timeline) {
+    /** Whether the outage may be longer than {@link #outageMillis}, because its start or its end was not seen. */
+    public static boolean isOutageLowerBound(List<Step> timeline) {
+        return outageMillis(timeline).isPresent()
+                && (startOfOutage(timeline).orElseThrow().type == Type.WRITES_ALREADY_STOPPED
+                        || first(Type.WRITES_RESUMED, timeline).isEmpty());
+    }
+
+    /** Returns the step from which the outage counts; empty if there is none yet. */
+    public static Optional<Step> startOfOutage(List<Step> timeline) {
         return timeline.stream()
-                .filter(step -> step.type == type)
-                .map(Step::time)
+                .filter(step -> step.type == Type.WRITES_STOPPED || step.type == Type.WRITES_ALREADY_STOPPED)
                 .findFirst();
+    }
+
+    /** Returns the first step of a type; empty if the timeline has none. */
+    public static Optional<Step> first(Type type, List<Step> timeline) {
+        return timeline.stream().filter(step -> step.type == type).findFirst();
     }
 
     /** Drops steps beyond {@link Reparent#MAX_STEPS}. */

@@ -157,7 +157,9 @@ final class ClusterText {
     static List<String> cost(JsonNode operation) {
         List<String> lines = new ArrayList<>();
         if (operation.hasNonNull("outageMillis")) {
-            lines.add("writes stopped for " + seconds(operation.path("outageMillis")));
+            lines.add("writes stopped for "
+                    + (operation.path("outageIsLowerBound").asBoolean() ? "at least " : "")
+                    + seconds(operation.path("outageMillis")));
         }
         if (operation.hasNonNull("dataLoss")) {
             lines.add("data loss: " + operation.path("dataLoss").asText());

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.db;
 
 import io.heliograph.net.HostPort;
+import java.time.Duration;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -14,9 +15,9 @@ public sealed interface Operation<T> {
 
     /**
      * Disables scheduled events and makes the master read-only. Fails, naming the culprit, if a statement delays that
-     * for a second. Includes the first {@link FindCommittingClient}.
+     * for a second. Includes the first {@link FindCommittingClient}. Returns how long ago it began to block writes.
      */
-    record Demote() implements Operation<Boolean> {}
+    record Demote() implements Operation<Duration> {}
 
     /**
      * Makes a former master read-only, and kills its clients, without acknowledging the commits that wait for a

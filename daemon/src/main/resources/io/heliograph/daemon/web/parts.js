@@ -95,8 +95,8 @@ export function timeline(steps) {
 }
 
 // The summary of a switchover or failover.
-export function outcome({ outageMillis, dataLoss }) {
-  return html`${Number.isInteger(outageMillis) ? html`<p class="outage">Writes stopped for <strong>${preciseDuration(outageMillis)}</strong>.</p>` : nothing}
+export function outcome({ outageMillis, outageIsLowerBound, dataLoss }) {
+  return html`${Number.isInteger(outageMillis) ? html`<p class="outage">Writes stopped for ${outageIsLowerBound ? "at least " : ""}<strong>${preciseDuration(outageMillis)}</strong>.</p>` : nothing}
   ${dataLoss ? html`<p>${mark("warning")} Data loss: ${dataLoss}</p>` : nothing}`;
 }
 

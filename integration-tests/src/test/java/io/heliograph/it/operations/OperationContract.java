@@ -36,7 +36,7 @@ abstract class OperationContract extends ServerContract {
     void when_a_master_is_demoted_then_it_rejects_writes() {
         GtidSet before = executed(1);
 
-        succeed(1, new Operation.Demote());
+        demote(1);
 
         assertThat(servers.read(1).isWritable()).isFalse();
         awaitResult(servers.write(1), false);
@@ -74,7 +74,7 @@ abstract class OperationContract extends ServerContract {
     /** MySQL's super_read_only has no exceptions. */
     @Test
     void when_a_privileged_client_commits_on_a_demoted_master_then_it_is_found_on_mariadb() {
-        succeed(1, new Operation.Demote());
+        demote(1);
         assertThat(run(1, new Operation.FindCommittingClient())).isEqualTo(Outcome.ok(""));
 
         servers.beginPrivilegedCommit(1);
@@ -210,7 +210,7 @@ abstract class OperationContract extends ServerContract {
     @Test
     void when_a_replica_is_promoted_with_semi_sync_then_its_commits_wait_until_the_old_master_is_repointed() {
         enableSemiSync();
-        succeed(1, new Operation.Demote());
+        demote(1);
         awaitReplicated(1, 2);
 
         succeed(2, PROMOTE_WITH_SEMI_SYNC);
@@ -313,7 +313,7 @@ abstract class OperationContract extends ServerContract {
     void when_the_master_changes_then_its_enabled_events_run_on_the_new_one_only() {
         String purge = servers.createEvent("purge_rows", true);
         String off = servers.createEvent("unused", false);
-        succeed(1, new Operation.Demote());
+        demote(1);
         awaitReplicated(1, 2);
         succeed(2, PROMOTE);
         assertThat(servers.enabledEvents(1)).isEmpty();

@@ -44,7 +44,7 @@ abstract class RealOperationContract extends OperationContract {
             succeed(2, repointStopped(1));
             assertThat(SourceTls.of(servers.read(2))).isEqualTo(tls);
 
-            succeed(1, new Operation.Demote());
+            demote(1);
             succeed(2, new Operation.Promote(0, 0));
             succeed(1, repointStopped(2));
             assertThat(SourceTls.of(servers.read(1))).isEqualTo(tls);
@@ -211,7 +211,7 @@ abstract class RealOperationContract extends OperationContract {
         real().run(1, "set global autocommit = 0, global sql_mode = 'ANSI,NO_BACKSLASH_ESCAPES'");
         try {
             real().disconnectLeader();
-            succeed(1, new Operation.Demote());
+            demote(1);
         } finally {
             real().run(1, "set global autocommit = 1, global sql_mode = default");
         }

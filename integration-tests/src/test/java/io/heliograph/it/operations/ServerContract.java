@@ -102,4 +102,11 @@ abstract class ServerContract {
         assertThat(written.subtract(executed(2)).size()).isOne();
         return written;
     }
+
+    void demote(int server) {
+        assertThat(run(server, new Operation.Demote()).state()).isEqualTo(Outcome.State.OK);
+        assertThat(run(server, new Operation.Demote()).state())
+                .as("the repetition")
+                .isEqualTo(Outcome.State.OK);
+    }
 }

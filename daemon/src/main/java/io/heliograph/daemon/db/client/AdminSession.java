@@ -105,15 +105,7 @@ final class AdminSession implements AutoCloseable {
         if (isLocking) {
             throw new NotSent("the connection that held the lock is closed");
         }
-        return reconnect();
-    }
-
-    private ServerSession reconnect() throws ServerError, IOException {
-        ServerSession open = open();
-        if (isLocking) {
-            lock(open);
-        }
-        return open;
+        return open();
     }
 
     /**
@@ -145,26 +137,34 @@ final class AdminSession implements AutoCloseable {
         return headroom == null ? login.send() : headroom.admit(user, login);
     }
 
-    private void lock(ServerSession open) throws ServerError, IOException {
-        if (!tryLock(open, 0)) {
-            String owner = open.run("select is_used_lock('" + LOCK + "') as owner", TIMEOUT)
-                    .get(0)
-                    .get("owner");
-            if (owner != null) {
-                open.kill(List.of(owner));
-                LOG.info("{}: killed the previous leader's connection to take its lock", address);
-            }
-            if (!tryLock(open, 2)) {
-                throw new ServerError("", "another node holds the reparent lock");
-            }
+    /**
+     * If the lock is free, this takes one round trip. The server runs the queries in order, so the lock comes first.
+     */
+    private ServerStatus lockAndRead(ServerSession open) throws ServerError, IOException {
+        var locking = requestLock(open, 0);
+        ServerStatus status = refresh();
+        if (isGranted(open.await(locking, TIMEOUT))) {
+            return status;
         }
+        String owner = open.run("select is_used_lock('" + LOCK + "') as owner", TIMEOUT)
+                .get(0)
+                .get("owner");
+        if (owner != null) {
+            open.kill(List.of(owner));
+            LOG.info("{}: killed the previous leader's connection to take its lock", address);
+        }
+        if (!isGranted(open.await(requestLock(open, 2), TIMEOUT))) {
+            throw new ServerError("", "another node holds the reparent lock");
+        }
+        return refresh();
     }
 
-    private static boolean tryLock(ServerSession open, int seconds) throws ServerError, IOException {
-        return "1"
-                .equals(open.run("select get_lock('" + LOCK + "', " + seconds + ") as done", TIMEOUT)
-                        .get(0)
-                        .get("done"));
+    private static CompletableFuture<List<Map<String, String>>> requestLock(ServerSession open, int seconds) {
+        return open.send("select get_lock('" + LOCK + "', " + seconds + ") as done");
+    }
+
+    private static boolean isGranted(List<Map<String, String>> rows) {
+        return "1".equals(rows.get(0).get("done"));
     }
 
     void disconnect() {
@@ -191,10 +191,7 @@ final class AdminSession implements AutoCloseable {
      */
     ServerStatus status() throws ServerError, IOException {
         try {
-            if (session == null) {
-                reconnect();
-            }
-            return refresh();
+            return session == null && isLocking ? lockAndRead(open()) : refresh();
         } catch (IOException | ServerError | RuntimeException e) {
             disconnect();
             session = null;

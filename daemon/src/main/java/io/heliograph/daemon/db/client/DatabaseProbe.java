@@ -97,6 +97,11 @@ public final class DatabaseProbe implements AutoCloseable {
     private static final Duration IDLE_THRESHOLD = Duration.ofSeconds(5);
 
     /**
+     * The process list has the age of a statement, not of its wait. So a long statement may only just be committing.
+     */
+    private static final Duration BLOCKED_THRESHOLD = Duration.ofSeconds(2);
+
+    /**
      * The replicas that are connected to a server, as far as the user's privileges show them.
      *
      * @param count 0 if there are none, or if the privileges are missing
@@ -138,7 +143,7 @@ public final class DatabaseProbe implements AutoCloseable {
 
     /**
      * A master that has had this GTID set since {@code checkedNanos}, when it was first seen or its process list was
-     * last checked.
+     * last checked. While it has blocked writes, that is the check which first found them.
      */
     private record Idle(GtidSet position, long checkedNanos, @Nullable BlockedWrites blockedWrites) {}
 
@@ -437,7 +442,8 @@ public final class DatabaseProbe implements AutoCloseable {
         Idle known = idle.get(server);
         boolean hasMoved = known == null || !known.position().equals(status.position());
         // MariaDB's position also moves with each commit that begins to wait for its ACK
-        if (!isMySql || !status.isWritable() || known == null || (hasMoved && status.waitingCommits() == 0)) {
+        boolean lacksReplicas = status.waitingCommits() > 0 && status.lacksSemiSyncClients();
+        if (!isMySql || !status.isWritable() || known == null || (hasMoved && !lacksReplicas)) {
             idle.put(server, new Idle(status.position(), now, null));
             return CompletableFuture.completedFuture(status);
         }
@@ -450,8 +456,11 @@ public final class DatabaseProbe implements AutoCloseable {
                     ? found.filter(each -> !hasMoved || each.cause() == BlockedWrites.Cause.SEMI_SYNC_ACK)
                             .orElse(null)
                     : known.blockedWrites();
-            idle.put(server, new Idle(status.position(), now, blockedWrites));
-            return status.with(blockedWrites);
+            long foundNanos = known.blockedWrites() != null && blockedWrites != null ? known.checkedNanos() : now;
+            idle.put(server, new Idle(status.position(), foundNanos, blockedWrites));
+            return lacksReplicas || now - foundNanos >= BLOCKED_THRESHOLD.toNanos()
+                    ? status.with(blockedWrites)
+                    : status;
         });
     }
 

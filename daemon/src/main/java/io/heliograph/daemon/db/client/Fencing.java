@@ -32,9 +32,6 @@ final class Fencing {
     /** Maximum number of client connections per query of the process list. */
     private static final int MAX_CLIENTS = 1_000;
 
-    /** Number of {@code kill} statements per round trip. */
-    private static final int KILL_BATCH = 100;
-
     /**
      * Matches a client that waits for a semi-sync ACK. With group commit, one client waits on behalf of its whole
      * group.
@@ -69,8 +66,10 @@ final class Fencing {
     /**
      * Makes the master read-only. Fails if a running statement delays that for a second, because other writes queue
      * meanwhile.
+     *
+     * @return the time since the statement was sent
      */
-    void demote() throws ServerError, IOException {
+    Duration demote() throws ServerError, IOException {
         admin.checkGuard();
         ServerSession locked = admin.session();
         long begin = System.nanoTime();
@@ -84,6 +83,7 @@ final class Fencing {
             throw e.code().equals(LOCK_WAIT_TIMEOUT_ERROR) ? new ServerError(e.code(), demotionBlocker()) : e;
         }
         committingClient(commits);
+        return Duration.ofNanos(System.nanoTime() - begin);
     }
 
     /**
@@ -263,17 +263,9 @@ final class Fencing {
                             + " or " + IS_COMMITTING + ")"
                             + " order by " + WAITS_FOR_ACK + " limit " + MAX_CLIENTS,
                     TIMEOUT));
-            ServerError denied = null;
-            for (int first = 0; first < clients.size(); first += KILL_BATCH) {
+            if (!clients.isEmpty()) {
                 admin.checkGuard();
-                try {
-                    via.kill(clients.subList(first, Math.min(first + KILL_BATCH, clients.size())));
-                } catch (ServerError e) {
-                    denied = e;
-                }
-            }
-            if (denied != null) {
-                throw denied;
+                via.kill(clients);
             }
             killed += clients.size();
         } while (clients.size() == MAX_CLIENTS && System.nanoTime() < end);

@@ -111,7 +111,7 @@ public final class MySqlAdmin implements AutoCloseable {
             throws ServerError, IOException {
         if (next instanceof Operation.Demote) {
             events.disable();
-            fencing.demote();
+            return fencing.demote();
         } else if (next instanceof Operation.Fence) {
             fencing.fence();
         } else if (next instanceof Operation.DisconnectClients) {

@@ -87,8 +87,8 @@ final class ScheduledEvents {
                         + " "
                         + (!isMaster ? off : isOn ? "enable" : "disable"));
             } finally {
-                admin.run("set names utf8mb4");
-                admin.run("set session sql_mode = '', time_zone = default");
+                admin.session().post("set names utf8mb4");
+                admin.session().post("set session sql_mode = '', time_zone = default");
             }
         }
     }

@@ -183,8 +183,12 @@ final class StatusQueries {
             SqlConnection connection, Duration maxAge, Function<String, Map<String, String>> inspected) {
         var status = select(connection, MYSQL_STATUS);
         // the queries that will be needed share one round trip
+
         boolean mayHaveSource = connection.noSourceNanos == null;
-        String expected = maxAge.isZero() || mayHaveSource ? connection.sourcesQuery : null;
+        String expected = maxAge.isZero()
+                ? Objects.requireNonNullElseGet(
+                        connection.sourcesQuery, Flavor.of(connection.version)::showReplicaStatus)
+                : mayHaveSource ? connection.sourcesQuery : null;
         var early = expected == null ? null : select(connection, expected);
         var earlyHeartbeats = expected == null ? null : heartbeats(connection, maxAge);
         return status.thenCompose(rows -> {

@@ -66,9 +66,10 @@ final class AdminLoop {
 
     /** Continues the loop when all its calls have completed, or at its deadline. */
     private final class Wait {
-        private final @Nullable Moment deadline;
+        private @Nullable Moment deadline;
         private final Runnable then;
         private int pending;
+        private boolean isForOperations;
 
         Wait(@Nullable Duration limit, Runnable then) {
             this.deadline = limit == null ? null : context.moment().plus(limit);
@@ -146,6 +147,13 @@ final class AdminLoop {
     void hurry() {
         if (wait != null && wait.deadline != null && wait.pending == 0) {
             beginRound();
+        }
+    }
+
+    /** Lets the next round begin within this time, without the servers whose operations are still running then. */
+    void limitWait(Duration limit) {
+        if (wait != null && wait.isForOperations) {
+            wait.deadline = context.moment().plus(limit);
         }
     }
 
@@ -271,6 +279,7 @@ final class AdminLoop {
         Guard guard = Guard.of(context.leaderTerm(), cluster);
         Runnable execute = () -> {
             Wait operations = new Wait(ROUND_TIMEOUT, () -> sleep(pause.get()));
+            operations.isForOperations = true;
             for (Action.Run run : runs) {
                 if (!busy.containsKey(run.server())) {
                     operations.pending++;

@@ -13,14 +13,12 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Moment;
-import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.daemon.ha.reparent.Attempt;
 import io.heliograph.daemon.ha.reparent.Round;
-import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -51,7 +49,10 @@ final class Execution {
 
     private static final Duration PEER_POLL_INTERVAL = Duration.ofMillis(20);
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(500);
-    /** While the master is writable. */
+    /** While the master is writable, but cannot commit yet. */
+    private static final Duration RESUMPTION_INTERVAL = Duration.ofMillis(50);
+
+    /** Once the master can commit. */
     private static final Duration REPOINTING_INTERVAL = Duration.ofMillis(200);
     /** A shorter wait is ordinary progress, and is not recorded. */
     private static final Duration BLOCKED_AFTER = Duration.ofSeconds(2);
@@ -80,6 +81,7 @@ final class Execution {
     private String fencing = "";
 
     private boolean hasRecordedBlocker;
+    /** The first of the {@link #steps} are on their way to the log. */
     private boolean isRecording;
     /** What the other nodes are to show; null while the reparent makes progress. */
     private @Nullable Blocker waitingFor;
@@ -125,6 +127,7 @@ final class Execution {
                 .findFirst()
                 .orElse(null));
         List<Action> actions = round.next();
+        noteOutage(round, reparent);
         noteConnected(round.sample().value());
         if (reconciler.perform(cluster, actions)) {
             return;
@@ -143,7 +146,7 @@ final class Execution {
                 loop.await(new Call.FencePeers(alias, reparent.id()), attempt::peersResponded, PEER_POLL_INTERVAL);
                 return;
             } else if (action instanceof Action.Enter enter) {
-                enter(reparent, enter);
+                enter(round, reparent, enter);
                 return;
             } else if (action instanceof Action.MarkUnderWay) {
                 Reparent.Progress underWay = progress(reparent).with(Reparent.Progress.of(Fact.UNDER_WAY));
@@ -203,7 +206,8 @@ final class Execution {
     private Duration pause(Reparent reparent, List<Action.Run> repeated) {
         Duration elapsed = attempt.elapsed(context.moment());
         if (reparent.phase() == Reparent.Phase.REPOINTING) {
-            return repeated.isEmpty() ? REPOINTING_INTERVAL : RETRY_INTERVAL;
+            Duration interval = haveWritesResumed(reparent) ? REPOINTING_INTERVAL : RESUMPTION_INTERVAL;
+            return repeated.isEmpty() ? interval : RETRY_INTERVAL;
         }
         if (attempt.isWaitingForHook()
                 || repeated.stream().anyMatch(run -> !(run.operation() instanceof Operation.FindCommittingClient))) {
@@ -214,7 +218,7 @@ final class Execution {
     }
 
     private void completed(Action.Run run, Sample<? extends Outcome<?>> result) {
-        attempt.completed(run, result.value());
+        attempt.completed(run, result);
         if (result.value().isDown()) {
             timedOut.add(run.server());
         } else {
@@ -224,12 +228,14 @@ final class Execution {
             return;
         }
         if (run.operation() instanceof Operation.Demote) {
-            note(new Step(
-                    context.now().millisAt(result.sent()), Step.Type.WRITES_STOPPED, run.server() + " is demoted"));
+            Moment stopped =
+                    result.received().plus(((Duration) result.value().result().orElseThrow()).negated());
+            note(new Step(context.now().millisAt(stopped), Step.Type.WRITES_STOPPED, run.server() + " is demoted"));
         } else if (run.operation() instanceof Operation.Fence) {
             note(Step.Type.FENCED, run.server() + " is read-only, and its clients are disconnected");
         } else if (run.operation() instanceof Operation.Promote) {
             promotedAt = result.received();
+            loop.limitWait(REPOINTING_INTERVAL); // a slow replica must not hide the end of the outage
         } else if (run.operation() instanceof Operation.Repoint repoint) {
             connecting.put(run.server(), repoint.source());
         }
@@ -307,24 +313,6 @@ final class Execution {
 
     private void publish(Round round, Reparent reparent, Action.Publish publish) {
         List<Step> all = new ArrayList<>(steps);
-        if (reparent.isFailover()
-                && !round.loss().positions().isEmpty()
-                && reparent.timeline().stream().noneMatch(step -> step.type() == Step.Type.WRITES_STOPPED)) {
-            all.add(0, writesStopped(context.now(), reparent.from(), round.loss()));
-        }
-        boolean isDemoted = !reparent.isFailover()
-                && round.sample().value().isReachable(reparent.from())
-                && !round.sample().value().get(reparent.from()).writable();
-        if (isDemoted
-                && reparent.with(all).timeline().stream().noneMatch(step -> step.type() == Step.Type.WRITES_STOPPED)) {
-            // the leader has changed, or the response was lost
-            all.add(
-                    0,
-                    new Step(
-                            reparent.timeline().get(0).time(),
-                            Step.Type.WRITES_STOPPED,
-                            reparent.from() + " was demoted at this time or later"));
-        }
         List<Step> added = publish.steps().stream()
                 .filter(step -> !step.text().equals(fencing))
                 .toList();
@@ -353,11 +341,40 @@ final class Execution {
                 Duration.ZERO);
     }
 
-    static Step writesStopped(Now now, HostPort master, DataLoss loss) {
-        return new Step(now.millis() - loss.deathMillis(), Step.Type.WRITES_STOPPED, master + " stopped responding");
+    /** Notes the start of the outage, unless the timeline has it, and its end after the promotion. */
+    private void noteOutage(Round round, Reparent reparent) {
+        if (round.cluster().isDemoting()
+                && Step.startOfOutage(reparent.with(steps).timeline()).isEmpty()) {
+            round.startOfOutage().ifPresent(step -> steps.add(0, step));
+        } else if (reparent.phase() == Reparent.Phase.REPOINTING
+                && !haveWritesResumed(reparent)
+                && round.roles().canMasterCommit()) {
+            steps.add(writesResumed(
+                    reparent, context.now().millisAt(round.sample().sent())));
+            logOutage(reparent.with(steps));
+        }
     }
 
-    private void enter(Reparent reparent, Action.Enter enter) {
+    private static Step writesResumed(Reparent reparent, long millis) {
+        return new Step(millis, Step.Type.WRITES_RESUMED, reparent.to() + " can commit");
+    }
+
+    private boolean haveWritesResumed(Reparent reparent) {
+        return Step.first(Step.Type.WRITES_RESUMED, reparent.with(steps).timeline())
+                .isPresent();
+    }
+
+    private void logOutage(Reparent reparent) {
+        if (haveWritesResumed(reparent) && !reparent.to().equals(reparent.from())) {
+            String bound = Step.isOutageLowerBound(reparent.timeline()) ? "at least " : "";
+            String outage = Step.outageMillis(reparent.timeline())
+                    .map(millis -> String.format(Locale.ROOT, " in %s%.1f s", bound, millis / 1000.0))
+                    .orElse("");
+            context.log(Level.INFO, title + " completed: " + reparent.from() + " -> " + reparent.to() + outage);
+        }
+    }
+
+    private void enter(Round round, Reparent reparent, Action.Enter enter) {
         List<Step> all = new ArrayList<>(steps);
         if (enter.phase() == Reparent.Phase.REPOINTING) {
             all.add(new Step(
@@ -368,8 +385,15 @@ final class Execution {
             all.add(new Step(context.now().millis(), Step.Type.COMPLETED, enter.text()));
         }
         Step entered = all.get(all.size() - 1);
+        if (entered.type() == Step.Type.PROMOTED && round.roles().canMasterCommit()) {
+            all.add(writesResumed(
+                    reparent,
+                    Math.max(
+                            entered.time(),
+                            context.now().millisAt(round.sample().sent()))));
+        }
         all.sort(Comparator.comparingLong(Step::time)); // replicas are repointed during the promotion
-        int sent = steps.size();
+
         loop.await(
                 new Call.Commit(
                         new Command.AdvanceReparent(alias, reparent.id(), enter.phase(), progress(reparent), all)),
@@ -377,16 +401,11 @@ final class Execution {
                     if (!done.value()) {
                         return;
                     }
-                    steps.subList(0, Math.min(sent, steps.size())).clear();
+                    steps.removeAll(all);
                     waitingFor = null;
                     log(entered);
-                    if (enter.phase() == Reparent.Phase.REPOINTING
-                            && !reparent.to().equals(reparent.from())) {
-                        String outage = Step.outageMillis(reparent.with(all).timeline())
-                                .map(millis -> String.format(Locale.ROOT, " in %.1f s", millis / 1000.0))
-                                .orElse("");
-                        context.log(
-                                Level.INFO, title + " completed: " + reparent.from() + " -> " + reparent.to() + outage);
+                    if (entered.type() == Step.Type.PROMOTED) {
+                        logOutage(reparent.with(all));
                     }
                 },
                 Duration.ZERO);
@@ -398,14 +417,14 @@ final class Execution {
         }
         isRecording = true;
         List<Step> taken = List.copyOf(steps);
-        steps.clear();
         context.call(
                 new Call.Commit(
                         new Command.AdvanceReparent(alias, reparent.id(), reparent.phase(), progress(reparent), taken)),
                 done -> {
                     isRecording = false;
-                    if (!done.value()) {
-                        steps.addAll(0, taken); // the state machine drops a step that it has already
+                    // otherwise they are sent again: the state machine drops a step that it has already
+                    if (done.value()) {
+                        steps.removeAll(taken);
                     }
                 });
     }

@@ -99,7 +99,7 @@ final class FailoverTrigger {
         DataLoss loss = assessment.loss();
         GtidSet minimum = loss.minimum(cluster.policy().maxDataLossMillis()).orElse(GtidSet.NONE);
         return Optional.of(automatic(minimum, "the master did not respond")
-                .with(loss.positions().isEmpty() ? List.of() : List.of(Execution.writesStopped(now, master, loss))));
+                .with(List.of(loss.startOfOutage(master, now.millis()))));
     }
 
     /**

@@ -17,6 +17,7 @@ import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.KnownServers;
+import io.heliograph.daemon.ha.topology.LargeTransaction;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.ServerNames;
 import io.heliograph.fsm.RegisteredCluster;
@@ -154,6 +155,7 @@ final class ProbeScheduler implements ClusterController.Probes {
     /** What this node knows of a cluster. */
     private final class Cluster {
         private final ServerHistory.Tracker histories = new ServerHistory.Tracker();
+        private final LargeTransaction largeTransaction = new LargeTransaction();
         private RegisteredCluster registered;
         /** The allowlist: no other server is probed. */
         private List<Target> servers = List.of();
@@ -549,7 +551,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         target.isSlow = false;
         Outcome<ServerStatus> outcome = sample.value()
                 .result()
-                .map(reported -> Outcome.ok(withCorrectedLag(target, sample.with(reported))))
+                .map(reported -> Outcome.ok(corrected(target, sample.with(reported))))
                 .orElse(sample.value());
         ServerStatus status = outcome.value();
         if (status != null) {
@@ -579,14 +581,20 @@ final class ProbeScheduler implements ClusterController.Probes {
         }
     }
 
-    private ServerStatus withCorrectedLag(Target target, Sample<ServerStatus> probe) {
-        return target.clusters.stream()
-                .findFirst()
-                .map(cluster -> targets.get(cluster.registered.master().address()))
-                .map(master -> master.last)
-                .map(last ->
-                        target.stall.observe(probe, last.outcome().result().orElse(ServerStatus.UNKNOWN), last.at()))
-                .orElse(probe.value());
+    /** Corrects what a server cannot know by itself: the lag of a stalled receiver, and why its commits wait. */
+    private ServerStatus corrected(Target target, Sample<ServerStatus> probe) {
+        Cluster cluster = target.clusters.stream().findFirst().orElse(null);
+        Target master =
+                cluster == null ? null : targets.get(cluster.registered.master().address());
+        if (cluster == null || master == null || master.last == null) {
+            return probe.value();
+        }
+        ServerStatus status = target.stall.observe(
+                probe, master.last.outcome().result().orElse(ServerStatus.UNKNOWN), master.last.at());
+        cluster.largeTransaction.observe(cluster.registered, target.address, probe);
+        return status.blockedWrites() != null && cluster.largeTransaction.isInTransit(probe.received())
+                ? status.with(null)
+                : status;
     }
 
     private static boolean isAsPublished(Target target, @Nullable ServerStatus status) {

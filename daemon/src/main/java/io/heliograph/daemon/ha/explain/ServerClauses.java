@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.explain;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.net.HostPort;
+import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -53,8 +54,6 @@ public final class ServerClauses {
     public static final String SEMI_SYNC_WITH_MAX_DATA_LOSS =
             "waits a day or more for semi-sync ACKs, which loses no data: use --max-data-loss none";
     public static final String UNREACHABLE = "is unreachable";
-    public static final String TOO_MUCH_LAG = "has too much replication lag";
-    public static final String MARKER_NOT_APPLIED = "has not applied the newest transactions";
     public static final String APPLYING_LAST_TRANSACTIONS = "is applying the last transactions";
 
     public static final String LOST_DURING_REPROMOTION =
@@ -208,5 +207,9 @@ public final class ServerClauses {
     public static String applyingWhatOthersLack(GtidSet transactions, String force) {
         return APPLYING_RELAY_LOG + ": wait, and end any backup or lock that holds its applier up. To lose "
                 + transactions.sizeText() + " instead, run " + force;
+    }
+
+    public static String slowCatchUp(Duration limit) {
+        return "has not applied the master's transactions within " + limit.toSeconds() + " s";
     }
 }

@@ -189,4 +189,12 @@ public final class TimelineText {
     public static String caughtUp(HostPort candidate, HostPort master) {
         return candidate + " has applied every transaction of " + master;
     }
+
+    public static String stoppedResponding(HostPort master) {
+        return master + " stopped responding";
+    }
+
+    public static String outageFound(HostPort master) {
+        return "applications could no longer write to " + master;
+    }
 }

@@ -34,6 +34,9 @@ public final class Attempt {
      */
     public static final Duration TIMEOUT = Duration.ofSeconds(10);
 
+    /** A switchover needs a candidate that applies a transaction within this time of its commit. */
+    public static final Duration MAX_CATCH_UP = Duration.ofSeconds(2);
+
     final Streak oldMasterUnreachable = new Streak();
     /** The old master is read-only, and its GTID set is still {@link #demotedGtids}. */
     final Streak oldMasterQuiet = new Streak();
@@ -44,9 +47,9 @@ public final class Attempt {
     /** The reparent is in the phase {@code REPOINTING}. */
     final Streak repointing = new Streak();
 
-    /** The old master's GTID set after a marker transaction. */
+    /** The old master's position with which the candidate's lag is being measured. */
     @Nullable
-    GtidSet marker;
+    Sample<GtidSet> catchUpTarget;
     /** The old master's GTID set when it was first seen read-only. */
     @Nullable
     GtidSet demotedGtids;
@@ -125,7 +128,8 @@ public final class Attempt {
         return clockStopped != null;
     }
 
-    public void completed(Action.Run run, Outcome<?> outcome) {
+    public void completed(Action.Run run, Sample<? extends Outcome<?>> result) {
+        Outcome<?> outcome = result.value();
         Operation<?> operation = run.operation();
         Object value = outcome.value();
         if (value == null) {
@@ -138,7 +142,7 @@ public final class Attempt {
         }
         errors.remove(run.server());
         if (operation instanceof Operation.WriteMarker) {
-            marker = (GtidSet) value;
+            catchUpTarget = result.with((GtidSet) value);
 
         } else if (operation instanceof Operation.Demote) {
             clientChecks = 1;

@@ -56,7 +56,7 @@ final class Promotion {
                         this::checkForLostTransactions,
                         this::fenceOldMaster,
                         this::promoteMaster)
-                : complete(reconciling.isEmpty() && round.at(master).writable() && !isAnyServerBusy());
+                : complete(reconciling.isEmpty() && round.roles().canMasterCommit() && !isAnyServerBusy());
     }
 
     // ---- promoting

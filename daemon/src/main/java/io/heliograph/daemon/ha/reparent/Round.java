@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -151,6 +152,19 @@ public record Round(
         return reparent().isFailover()
                 ? new LossReport(this).fencedStep()
                 : step(Step.Type.FENCED, TimelineText.readOnly(reparent().from()));
+    }
+
+    /**
+     * When writes stopped, if neither a demotion nor an automatic failover has recorded that; empty if they continue.
+     */
+    public Optional<Step> startOfOutage() {
+        HostPort old = reparent().from();
+        if (reparent().isFailover() && !isReachable(old)) {
+            return Optional.of(loss.startOfOutage(old, now.millis()));
+        }
+        return state.isBlank(cluster) || (isReachable(old) && !at(old).writable())
+                ? Optional.of(step(Step.Type.WRITES_ALREADY_STOPPED, TimelineText.outageFound(old)))
+                : Optional.empty();
     }
 
     List<Action> rollBack(String cause) {

@@ -7,6 +7,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.explain.TimelineText;
+import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -17,9 +18,9 @@ import java.util.List;
  * transaction.
  */
 final class Switchover {
+    /** A later demotion could leave the candidate too little time before {@link Attempt#TIMEOUT}. */
+    private static final Duration DEMOTION_DEADLINE = Attempt.TIMEOUT.minus(Attempt.MAX_CATCH_UP.multipliedBy(2));
 
-    /** The master is demoted only when the candidate is at most this many transactions behind. */
-    private static final int MAX_BACKLOG = 50;
     /** A master that is unreachable for this long has died: the switchover ends, so that a failover can begin. */
     private static final Duration DEAD_MASTER_DELAY = Duration.ofSeconds(3);
     /**
@@ -57,7 +58,8 @@ final class Switchover {
         if (!attempt.rollbackCause.isEmpty()) {
             return round.rollBack(attempt.rollbackCause);
         }
-        return round.hasTakenLongerThan(Attempt.TIMEOUT) || attempt.oldMasterUnreachable.heldFor(DEAD_MASTER_DELAY)
+        Duration deadline = round.at(master).writable() ? DEMOTION_DEADLINE : Attempt.TIMEOUT;
+        return round.hasTakenLongerThan(deadline) || attempt.oldMasterUnreachable.heldFor(DEAD_MASTER_DELAY)
                 ? round.rollBack(attempt.lastWait())
                 : List.of();
     }
@@ -82,23 +84,26 @@ final class Switchover {
     }
 
     /**
-     * First proves that the candidate applies the master's transactions: a dead connection or a backup lock would
-     * prolong the outage.
+     * First measures how long the candidate needs to reach a position of the master, because applications will wait
+     * about as long. The first position is that of a marker, which reveals a dead connection or a backup lock even if
+     * the master is idle.
      */
     private List<Action> demoteMaster() {
         if (!round.at(master).writable()) {
             return List.of();
         }
-        GtidSet applied = round.at(candidate).server().executed();
-        if (round.at(master).server().executed().subtract(applied).size() > MAX_BACKLOG) {
-            return Action.await(candidate, ServerClauses.TOO_MUCH_LAG, abort());
-        }
-        if (attempt.marker == null) {
+        Sample<GtidSet> target = attempt.catchUpTarget;
+        if (target == null) {
             return Action.run(master, new Operation.WriteMarker());
         }
-        return applied.contains(attempt.marker)
-                ? Action.run(master, new Operation.Demote())
-                : Action.await(candidate, ServerClauses.MARKER_NOT_APPLIED, abort());
+        if (round.at(candidate).server().executed().contains(target.value())) {
+            if (!round.sample().sent().isAfter(target.received().plus(Attempt.MAX_CATCH_UP))) {
+                return Action.run(master, new Operation.Demote());
+            }
+            attempt.catchUpTarget =
+                    round.sample().with(round.at(master).server().executed());
+        }
+        return Action.await(candidate, ServerClauses.slowCatchUp(Attempt.MAX_CATCH_UP), abort());
     }
 
     private List<Action> awaitCatchUp() {

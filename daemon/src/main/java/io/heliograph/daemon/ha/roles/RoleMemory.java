@@ -14,6 +14,7 @@ import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.daemon.ha.rebuild.RebuildMemory;
+import io.heliograph.daemon.ha.topology.LargeTransaction;
 import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -90,6 +91,7 @@ public final class RoleMemory {
     private Streak lacksAcks = new Streak();
 
     private GtidSet position = GtidSet.NONE;
+    private final LargeTransaction largeTransaction = new LargeTransaction();
     private final Streak unknownClients = new Streak();
 
     /** When each receiver was last seen connected or stopped. */
@@ -120,6 +122,7 @@ public final class RoleMemory {
      */
     public void observeProbe(
             RegisteredCluster cluster, HostPort server, Sample<ServerStatus> probe, Supplier<ClusterView> probes) {
+        largeTransaction.observe(cluster, server, probe);
         if (server.equals(cluster.master().address())) {
             observeMaster(probe);
             unknownClients.observe(
@@ -165,6 +168,8 @@ public final class RoleMemory {
         work.diverged = state.all(ServerState::isDiverged);
         for (HostPort server : view.reachable()) {
             work.lastRead.put(server, view.get(server).server());
+            largeTransaction.observe(
+                    cluster, server, reads.with(view.get(server).server()));
             if (state.of(server).mustRejoin()) {
                 work.rejoiningSince.putIfAbsent(server, reads.received());
             }
@@ -260,6 +265,10 @@ public final class RoleMemory {
 
     boolean hasLackedAcksFor(Duration duration) {
         return lacksAcks.heldFor(duration);
+    }
+
+    boolean isLargeTransactionInTransit(Moment now) {
+        return largeTransaction.isInTransit(now);
     }
 
     boolean haveReceivedCommitsHung() {

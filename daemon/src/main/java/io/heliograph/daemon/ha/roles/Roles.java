@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.roles;
 
 import io.heliograph.command.RoleState;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.plan.Action;
@@ -125,6 +126,13 @@ public final class Roles {
                 .flatMap(server -> rejoining.rejoin(server).stream())
                 .filter(Action.Run.class::isInstance)
                 .toList();
+    }
+
+    /** Whether a commit on the published master would return without a delay. */
+    public boolean canMasterCommit() {
+        ServerStatus status = round.at(master).server();
+        return round.at(master).writable()
+                && (!status.isSemiSyncMaster() || status.hasFallenBack() || semiSync.hasEnoughAcks());
     }
 
     /** Whether a recent read proves that this source can send all that the replica has yet to apply. */

@@ -332,6 +332,7 @@ public final class SemiSyncSet {
      */
     boolean mustCommitAlone() {
         boolean lacksAcks = memory.hasLackedAcksFor(SemiSyncReplicas.ACK_TIMEOUT)
+                && !memory.isLargeTransactionInTransit(now.monotonic())
                 && (source.waitingCommits() > 0 || source.lacksSemiSyncClients());
         return source.isSemiSyncMaster() && (lacksAcks || areReceivedCommitsStuck()) && mayReleaseCommits();
     }
@@ -385,7 +386,9 @@ public final class SemiSyncSet {
 
     /** Whether enough replicas that send ACKs have received the commits that hang. */
     boolean hasReceivedHungCommits() {
+        // one ACK covers a group of commits, whose last one may still be on its way
         return hasHungCommits()
+                && !memory.isLargeTransactionInTransit(now.monotonic())
                 && isEnough(acknowledging()
                         .filter(server -> source.areWaitingCommitsIn(
                                 view.get(server).server().retrieved())));

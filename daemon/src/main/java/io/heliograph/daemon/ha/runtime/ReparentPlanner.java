@@ -29,6 +29,7 @@ import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.Candidates.Candidate;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.rebuild.RebuildCheck;
+import io.heliograph.daemon.ha.reparent.Attempt;
 import io.heliograph.daemon.ha.reparent.Preflight;
 import io.heliograph.daemon.ha.roles.SetupCheck;
 import io.heliograph.daemon.ha.topology.Replicas;
@@ -64,9 +65,6 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads:</b> any; every method blocks for up to several seconds while it queries the servers.
  */
 public final class ReparentPlanner {
-
-    /** A healthy replica applies the master's no-op transaction within this time. */
-    private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(2);
 
     private static final String FORCE = "; to proceed anyway, add --force";
     /** For resolving a candidate that the operator gives under another host name. */
@@ -550,18 +548,19 @@ public final class ReparentPlanner {
         } catch (ServerError e) {
             return Optional.of(new Blocker(Kind.WRITES_BLOCKED, from + ": " + e.getMessage()));
         }
-        long end = System.nanoTime() + APPLY_TIMEOUT.toNanos();
+        long end = System.nanoTime() + Attempt.MAX_CATCH_UP.toNanos();
         GtidSet now = servers.get(to).status().executed();
         while (!now.contains(written) && (mustCatchUp || before.contains(now))) {
             if (System.nanoTime() > end) {
                 return Optional.of(new Blocker(
                         Kind.REPLICA_LAGGING,
                         before.contains(now)
-                                ? "the applier thread of " + to + " makes no progress: a backup may hold a lock there"
+                                ? "the applier thread of " + to + " makes no progress: a backup may hold a lock there,"
+                                        + " or it is applying a large transaction"
                                 : to + " has " + written.subtract(now).size()
                                         + " transactions to apply: wait until it has caught up"));
             }
-            pause(APPLY_TIMEOUT.dividedBy(100));
+            pause(Attempt.MAX_CATCH_UP.dividedBy(100));
             now = servers.get(to).status().executed();
         }
         return Optional.empty();

@@ -1,8 +1,11 @@
 package io.heliograph.daemon.ha.topology;
 
+import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.MasterEvidence;
+import io.heliograph.net.HostPort;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -15,6 +18,9 @@ import java.util.Optional;
  * @param deathMillis when the master was last seen. One that is isolated rather than dead has accepted writes since
  */
 public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis) {
+
+    /** A master is probed more often than this, unless the nodes are down or overloaded. */
+    private static final long MAX_UNOBSERVED_MILLIS = 4_000;
 
     public static DataLoss of(List<MasterEvidence> evidence) {
         long alive =
@@ -68,6 +74,18 @@ public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis
     /** The transactions that the master is known to have had, and that a replica lacks. */
     public GtidSet transactions(ServerStatus replica) {
         return positions.isEmpty() ? GtidSet.NONE : positions.get(0).gtids().subtract(replica.retrieved());
+    }
+
+    /**
+     * The step with which the outage of a dead master begins. Its time is known only if a node has seen the master
+     * writable shortly before.
+     *
+     * @param millis the wall clock, in milliseconds since 1970
+     */
+    public Step startOfOutage(HostPort master, long millis) {
+        return !positions.isEmpty() && positions.get(0).ageMillis() - deathMillis <= MAX_UNOBSERVED_MILLIS
+                ? new Step(millis - deathMillis, Step.Type.WRITES_STOPPED, TimelineText.stoppedResponding(master))
+                : new Step(millis - deathMillis, Step.Type.WRITES_ALREADY_STOPPED, TimelineText.outageFound(master));
     }
 
     public static String seconds(long millis) {

@@ -211,9 +211,13 @@ public record ClusterJson(LocalNode node, LiveController controller) {
         return reparent.isFailover() ? "failover" : "switchover";
     }
 
-    /** Adds {@code timeline}, and its summary: {@code outageMillis} and {@code dataLoss}. */
+    /**
+     * Adds {@code timeline}, and its summary: {@code outageMillis}, {@code outageIsLowerBound} and {@code dataLoss}.
+     */
     static ObjectNode addTimeline(List<Step> steps, ObjectNode json) {
-        json.put("outageMillis", Step.outageMillis(steps).orElse(null)).putNull("dataLoss");
+        json.put("outageMillis", Step.outageMillis(steps).orElse(null))
+                .put("outageIsLowerBound", Step.isOutageLowerBound(steps))
+                .putNull("dataLoss");
         steps.stream()
                 .filter(step -> step.type() == Step.Type.DATA_LOSS)
                 .forEach(step -> json.put("dataLoss", step.text()));

@@ -138,7 +138,7 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
         long end = System.nanoTime() + PROMOTION_TIMEOUT.toNanos();
         return begun instanceof WriteOutcome.Committed committed
                 ? awaitPromotion(node, alias, committed.revision().index())
-                        .thenCompose(reparent -> awaitPostPromote(alias, reparent, end))
+                        .thenCompose(reparent -> awaitOutcome(alias, reparent, end))
                         .thenApply(reparent -> result(alias, operation, json, reparent))
                 : CompletableFuture.completedFuture(writes.render(begun));
     }
@@ -153,15 +153,23 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
         return ProblemKind.CONFLICT.response(operation + " has " + problems.size() + " blockers", json);
     }
 
-    /** Returns the newest state of the reparent, so that the response can report a failed hook. */
-    private CompletableFuture<@Nullable Reparent> awaitPostPromote(
-            String alias, @Nullable Reparent promoted, long end) {
+    /** Returns the newest state of the reparent, so that the response can report the outage, and a failed hook. */
+    private CompletableFuture<@Nullable Reparent> awaitOutcome(String alias, @Nullable Reparent promoted, long end) {
         if (promoted == null || !isPromoted(promoted)) {
             return CompletableFuture.completedFuture(promoted);
         }
-        return Polling.await(end, 20, () -> !isPostPromoteDue(find(node, alias, promoted.id())))
+        return Polling.await(end, 20, () -> {
+                    Reparent current = find(node, alias, promoted.id());
+                    return !isPostPromoteDue(current) && !areCommitsWaiting(current);
+                })
                 .<@Nullable Reparent>thenApply(
                         inTime -> Objects.requireNonNullElse(find(node, alias, promoted.id()), promoted));
+    }
+
+    private static boolean areCommitsWaiting(@Nullable Reparent reparent) {
+        return reparent != null
+                && reparent.phase() == Reparent.Phase.REPOINTING
+                && Step.first(Step.Type.WRITES_RESUMED, reparent.timeline()).isEmpty();
     }
 
     private boolean isPostPromoteDue(@Nullable Reparent reparent) {

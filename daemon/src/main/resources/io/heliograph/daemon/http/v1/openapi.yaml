@@ -902,6 +902,7 @@ components:
         lostTransactions: { type: integer }
         warnings: { type: array, items: { type: string } }
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
+        outageIsLowerBound: { $ref: "#/components/schemas/OutageIsLowerBound" }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }
         timeline: { $ref: "#/components/schemas/Timeline" }
       required: [type, title, status, detail, next]
@@ -1244,9 +1245,10 @@ components:
         reason: { type: string }
         errantServers: { description: "Servers with errant transactions, which could not rejoin; rebuild them.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
+        outageIsLowerBound: { $ref: "#/components/schemas/OutageIsLowerBound" }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }
         timeline: { $ref: "#/components/schemas/Timeline" }
-      required: [id, kind, from, to, phase, reason, errantServers, outageMillis, dataLoss, timeline]
+      required: [id, kind, from, to, phase, reason, errantServers, outageMillis, outageIsLowerBound, dataLoss, timeline]
       additionalProperties: false
     Rebuilds: { description: The running or last rebuild of each server that has had one., type: array, items: { $ref: "#/components/schemas/Rebuild" } }
     Rebuild:
@@ -1267,7 +1269,8 @@ components:
         timeline: { description: Begins with the earlier attempts that did not complete., $ref: "#/components/schemas/Timeline" }
       required: [id, server, phase, running, donor, method, automatic, incomplete, bytes, totalBytes, percent, waitingFor, timeline]
       additionalProperties: false
-    OutageMillis: { description: "From the step writes-stopped to the step promoted; null unless the timeline has both.", type: [integer, "null"] }
+    OutageMillis: { description: "How long applications could not commit; null until a master is promoted, and if writes never stopped.", type: [integer, "null"] }
+    OutageIsLowerBound: { description: "Whether the start or the end of the outage was not seen, so that it lasted at least outageMillis.", type: boolean }
     DataLoss: { description: "The text of the step data-loss; null without one. In the history, the measuredLoss precedes it.", type: [string, "null"] }
     Timeline:
       description: "The steps of a switchover, failover or rebuild, in the order in which they were recorded. Empty for other changes of master."
@@ -1277,7 +1280,7 @@ components:
         type: object
         properties:
           time: { description: By the clock of the node that recorded it., type: string, format: date-time }
-          type: { enum: [writes-stopped, started, hook, fenced, not-fenced, candidate-chosen, data-loss, published, promoted, repointed, saved, copying, copied, blocked, aborted, failed, completed] }
+          type: { enum: [writes-stopped, writes-already-stopped, started, hook, fenced, not-fenced, candidate-chosen, data-loss, published, promoted, writes-resumed, repointed, saved, copying, copied, blocked, aborted, failed, completed] }
           text: { type: string }
         required: [time, type, text]
         additionalProperties: false
@@ -1329,6 +1332,7 @@ components:
         reason: { type: string }
         revision: { type: integer }
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
+        outageIsLowerBound: { $ref: "#/components/schemas/OutageIsLowerBound" }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }
         timeline: { $ref: "#/components/schemas/Timeline" }
         warnings: { description: "Present if a replica could not be checked, or if the post-promote hook has failed or has not ended.", type: array, items: { type: string } }
@@ -1407,6 +1411,7 @@ components:
         delivered: { type: object, additionalProperties: { type: object, additionalProperties: { type: [string, "null"] } } }
         unreachable: { type: array, items: { type: string } }
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
+        outageIsLowerBound: { $ref: "#/components/schemas/OutageIsLowerBound" }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }
         timeline: { $ref: "#/components/schemas/Timeline" }
         measuredLoss:
@@ -1418,7 +1423,7 @@ components:
             exact: { description: "False if a restart or a rebuild can have removed further transactions from that server.", type: boolean }
           required: [gtids, count, exact]
           additionalProperties: false
-      required: [cluster, kind, from, to, reason, by, revision, time, delivered, unreachable, outageMillis, dataLoss, measuredLoss, timeline]
+      required: [cluster, kind, from, to, reason, by, revision, time, delivered, unreachable, outageMillis, outageIsLowerBound, dataLoss, measuredLoss, timeline]
       additionalProperties: false
     Member:
       type: object

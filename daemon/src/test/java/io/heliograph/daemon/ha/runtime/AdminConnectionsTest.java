@@ -16,6 +16,7 @@ import io.heliograph.daemon.db.client.ReplicationLogin;
 import io.heliograph.daemon.fakes.LogLines;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -220,7 +221,7 @@ class AdminConnectionsTest {
     void when_a_connection_is_lost_with_several_statements_pending_then_the_operation_ends_at_once()
             throws IOException {
         start(true);
-        CompletableFuture<Outcome<Boolean>> demotion =
+        CompletableFuture<Outcome<Duration>> demotion =
                 hold(master, "set session lock_wait_timeout = 1", () -> execute(master, new Operation.Demote()));
 
         master.down();
@@ -255,8 +256,8 @@ class AdminConnectionsTest {
                         .state())
                 .isEqualTo(State.NOT_SENT);
         assertThat(master.clients)
-                .as("the guard is checked before each batch of 100")
-                .isEqualTo(1_100);
+                .as("the guard is checked before each round trip of 1,000")
+                .isEqualTo(200);
     }
 
     // ---- former masters
@@ -386,7 +387,7 @@ class AdminConnectionsTest {
         master.events.putAll(Map.of("purge", "ENABLED", "off", "DISABLED"));
         replica.events.putAll(Map.of("purge", "SLAVESIDE_DISABLED", "off", "SLAVESIDE_DISABLED"));
 
-        succeed(master, new Operation.Demote());
+        assertThat(execute(master, new Operation.Demote()).state()).isEqualTo(State.OK);
         succeed(
                 replica,
                 new Operation.EnableEvents(
@@ -427,7 +428,7 @@ class AdminConnectionsTest {
         List<String> log = logLines.messages();
 
         succeed(replica, PROMOTE);
-        succeed(replica, new Operation.Demote());
+        assertThat(execute(replica, new Operation.Demote()).state()).isEqualTo(State.OK);
         read(replica);
         succeed(replica, repoint(master));
         succeed(replica, PROMOTE);

@@ -133,6 +133,7 @@ class LeaderChangeScenarioTest extends Scenario {
         expectCompletion();
 
         assertThat(Step.outageMillis(sim.reparent().timeline())).isPresent();
+        assertThat(Step.isOutageLowerBound(sim.reparent().timeline())).isTrue();
         assertThat(sim.trace()).anyMatch(line -> line.contains("Switchover of orders completed: db1:3306 -> db2:3306"));
     }
 

@@ -4,6 +4,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
@@ -114,7 +115,11 @@ public final class SimExecution<T> {
         for (String event : server.enabledEvents()) {
             commit("disable " + event, STATEMENT_TIMEOUT_MILLIS, () -> server.alterEvent(event, false, false));
         }
-        statements.add(new Statement("set read_only", server::beginReadOnly, this::isReadOnly, LOCK_WAIT_MILLIS, () -> {
+        BooleanSupplier isDone = () -> {
+            result = Duration.ofMillis(server.servers().now() - waitingSince);
+            return isReadOnly();
+        };
+        statements.add(new Statement("set read_only", server::beginReadOnly, isDone, LOCK_WAIT_MILLIS, () -> {
             server.cancelReadOnly();
             fail(Outcome.State.ERROR, "a long-running statement blocks it");
         }));

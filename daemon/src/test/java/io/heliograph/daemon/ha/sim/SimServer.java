@@ -254,6 +254,12 @@ public final class SimServer {
     private boolean hasLongStatement;
 
     private long receiveLagMillis;
+
+    /** Until then, the receiver gets only parts of its next transaction. */
+    long transferEndsAt;
+
+    private long receivedParts;
+
     private long lastReceivedAt;
     private long discardedAt;
 
@@ -617,6 +623,10 @@ public final class SimServer {
             Transaction next = from.binlog.get(sourcePosition);
             if (next.number() > Math.max(logged[next.origin()], retrieved[next.origin()])) {
                 if (Math.max(next.time(), discardedAt) + receiveLagMillis > servers.now()) {
+                    break;
+                }
+                if (transferEndsAt > servers.now()) {
+                    receivedParts++;
                     break;
                 }
                 relayLog.add(next);
@@ -1350,7 +1360,9 @@ public final class SimServer {
                         // MySQL adds a GTID when the storage engine commits, MariaDB when it writes the binary log
                         forged.union(isMariaDb ? gtids(currentPosition()) : gtids(committed)),
                         isMariaDb ? history() : GtidSet.NONE,
-                        source == null || receiver == Receiver.CONNECTING ? "" : "binlog." + sourcePosition,
+                        source == null || receiver == Receiver.CONNECTING
+                                ? ""
+                                : "binlog." + (sourcePosition + receivedParts),
                         isMariaDb ? replicas : -1,
                         isWritable,
                         sources,

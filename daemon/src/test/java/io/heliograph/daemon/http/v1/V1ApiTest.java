@@ -172,7 +172,7 @@ class V1ApiTest {
                 200,
                 "[{\"cluster\":\"orders\",\"kind\":\"published\",\"from\":\"db1:3306\",\"to\":\"db2:3307\",\"reason\":\"dead ☠\",\"by\":\"\",\"revision\":"
                         + Revision.of(1, 3).value() + ",\"time\":\"2024-01-01T00:00:00Z\","
-                        + "\"outageMillis\":null,\"dataLoss\":null,\"timeline\":[],\"measuredLoss\":null,"
+                        + "\"outageMillis\":null,\"outageIsLowerBound\":false,\"dataLoss\":null,\"timeline\":[],\"measuredLoss\":null,"
                         + "\"delivered\":{\"dc1\":{\"internal\":null}},\"unreachable\":[]}]");
         client.call("PUT", "/v1/clusters/orders/master", "{\"master\":\"db3:3307\"}");
         assertThat(client.get("/v1/history").json().at("/0/to").asText()).isEqualTo("db3:3307");

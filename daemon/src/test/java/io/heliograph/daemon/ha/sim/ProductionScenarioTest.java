@@ -1,0 +1,163 @@
+package io.heliograph.daemon.ha.sim;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import io.heliograph.command.Reparent;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.model.Condition;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Busy and distant servers, large transactions, and the reported outage. Each cluster has had a failover before. */
+class ProductionScenarioTest extends Scenario {
+    /** Commits 1,500 transactions a second on {@code db2}, until it is demoted. */
+    private void keepMasterBusy() {
+        if (db2.isWritable()) {
+            for (int i = 0; i < 15; i++) {
+                db2.write(transaction -> {});
+            }
+            sim.after(10, this::keepMasterBusy);
+        }
+    }
+
+    private void switchToDb3() {
+        heliograph("switchover orders --candidate db3:3306");
+    }
+
+    private long reportedOutage() {
+        return Step.outageMillis(sim.reparent().timeline()).orElseThrow();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_busy_master_is_far_from_its_candidate_then_the_switchover_completes(String version) {
+        startWithDb2AsMaster(Setup.asynchronous(version, 3));
+        sim.distanceMillis[db2.index()] = 35;
+        last.setReceiveLag(40);
+        keepMasterBusy();
+        sim.run(300);
+        switchToDb3();
+
+        expectMaster(last, 2_000);
+        assertThat(db2.missingOn(last)).isEmpty();
+    }
+
+    @Test
+    void when_the_candidate_is_few_transactions_but_seconds_behind_then_the_master_is_never_demoted() {
+        startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
+        switchToDb3();
+        last.setReceiveLag(3_000);
+
+        sim.expectAlways("db2 is writable", 12_000, db2::isWritable);
+        assertThat(steps(Step.Type.ABORTED)).contains("db3:3306", "within 2 s");
+    }
+
+    @Test
+    void when_the_candidate_catches_up_in_time_then_its_lag_is_measured_again() {
+        startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
+        switchToDb3();
+        last.setApplierBlocked(true);
+        sim.after(4_000, () -> last.setApplierBlocked(false));
+
+        expectMaster(last, 6_000);
+    }
+
+    @Test
+    void when_the_candidate_catches_up_just_before_the_timeout_then_the_master_is_never_demoted() {
+        startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
+        switchToDb3();
+        last.setApplierBlocked(true);
+        sim.after(9_500, () -> last.setApplierBlocked(false));
+
+        sim.expectAlways("db2 is writable", 12_000, db2::isWritable);
+    }
+
+    @ParameterizedTest
+    @CsvSource({MARIADB + ",2000", MYSQL + ",2000", MYSQL + ",8000"})
+    void when_the_new_master_waits_for_its_replica_then_the_reported_outage_includes_that(String version, long delay) {
+        startWithDb2AsMaster(Setup.semiSync(version, 3));
+        interfereOnce(db2, "change source", Simulation.Interference.late(delay));
+        switchToDb3();
+        sim.expect("db2 is demoted", 5_000, () -> !db2.isWritable());
+        long stopped = sim.now();
+        sim.expect("db3 commits", 10_000, () -> sim.applications.servedBy() == last);
+        long measured = sim.now() - stopped;
+        expectCompletion();
+
+        assertThat(reportedOutage()).isGreaterThan(2_000).isCloseTo(measured, within(300L));
+        assertThat(Step.isOutageLowerBound(sim.reparent().timeline())).isFalse();
+    }
+
+    @Test
+    void when_a_spare_replica_is_repointed_slowly_then_the_reported_outage_does_not_include_that() {
+        startWithDb2AsMaster(Setup.semiSync(MYSQL, 4));
+        interfereOnce(last, "stop replica", Simulation.Interference.late(3_000));
+        switchToDb3();
+        expectCompletion();
+
+        assertThat(reportedOutage()).isLessThan(400);
+    }
+
+    @Test
+    void when_a_strict_master_gets_no_replica_then_the_outage_is_a_lower_bound() {
+        startWithDb2AsMaster(Setup.semiSync(MYSQL, 3).strict());
+        switchToDb3();
+        expectPhase(Reparent.Phase.PROMOTING);
+        db2.kill();
+        expectCompletion();
+
+        assertThat(Step.isOutageLowerBound(sim.reparent().timeline())).isTrue();
+    }
+
+    @Test
+    void when_a_master_with_hanging_commits_is_replaced_then_the_outage_is_a_lower_bound() {
+        startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
+        db2.setDiskFull(true);
+        sim.run(20_000);
+        heliograph("failover orders --force");
+        expectMaster(last, 30_000);
+        expectCompletion();
+
+        assertThat(Step.isOutageLowerBound(sim.reparent().timeline())).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_large_transaction_is_in_transit_then_any_leader_keeps_the_protection_and_raises_no_alarm(
+            String version) {
+        startWithDb2AsMaster(Setup.semiSync(version, 3));
+        sim.operator.pause(null, HOUR);
+        last.transferEndsAt = sim.now() + 20_000;
+        sim.after(8_000, () -> sim.log.elect(sim.nodes.get(1)));
+
+        sim.expectAlways(
+                "all is as before",
+                22_000,
+                () -> sim.cluster().roles().isProtected()
+                        && sim.status().conditions().stream()
+                                .noneMatch(each -> each.kind() == Condition.WRITES_BLOCKED));
+        expectMaster(db2, 1_000);
+    }
+
+    @Test
+    void when_the_replica_hangs_during_a_large_transaction_then_the_master_commits_alone() {
+        startWithDb2AsMaster(Setup.semiSync(MYSQL, 3));
+        last.transferEndsAt = sim.now() + HOUR;
+        sim.run(8_000);
+        last.setDiskFull(true);
+
+        expectMaster(db2, 6_500);
+    }
+
+    @Test
+    void when_a_transfer_never_ends_then_the_master_commits_alone() {
+        startWithDb2AsMaster(Setup.semiSync(MARIADB, 3));
+        last.transferEndsAt = sim.now() + HOUR;
+        sim.run(25_000);
+
+        expectMaster(db2, 9_000);
+    }
+}

@@ -4,8 +4,8 @@
 #   integration-tests/install-servers.sh [NAME...]
 #
 #   NAME  consul, zookeeper, etcd, mariadb, mariadb-11.8, postgresql, mysql-8.0, mysql-8.4, mysql-9, kubernetes, kube-proxy, coredns, chromium, haproxy,
-#         pgbouncer, promtool, mariadb-backup, mysqlbinlog, sshd, openssl, curl, jq, cc, shellcheck, namespaces (ip and nft), or packaging
-#         (what a release needs); all of them by default
+#         pgbouncer, promtool, mariadb-backup, mysqlbinlog, sshd, sysbench, openssl, curl, jq, cc, shellcheck, namespaces (ip and nft),
+#         or packaging (what a release needs); all of them by default
 #
 # Keeps what is installed already, so a second run is quick. Unpacks Consul, MariaDB 11.8, MySQL, promtool, etcd, CoreDNS and Kubernetes into
 # integration-tests/.servers; all but Consul, MariaDB, MySQL 9 and promtool need micromamba. The others are Debian packages and need root, or sudo
@@ -338,7 +338,7 @@ fetch_programs() {
 # --- main ---------------------------------------------------------------------------------------------------------
 
 all=(consul zookeeper etcd mariadb mariadb-11.8 postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes kube-proxy coredns chromium haproxy pgbouncer promtool
-  openssl curl jq cc shellcheck mariadb-backup mysqlbinlog sshd namespaces packaging)
+  openssl curl jq cc shellcheck mariadb-backup mysqlbinlog sshd sysbench namespaces packaging)
 [ $# -gt 0 ] || set -- "${all[@]}"
 for name in "$@"; do
   if [ "$name" = -h ] || [ "$name" = --help ]; then

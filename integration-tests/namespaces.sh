@@ -23,6 +23,24 @@ make_namespaces() {
   ip netns exec "$prefix-hub" nft list ruleset >/dev/null
 }
 
+# Delays all packets between the data centres. Clients in the hub still reach every data centre without a delay.
+# $1: number of data centres; $2: round-trip time in milliseconds.
+add_distance() {
+  local n program="$here/target/delay-$$" table=100
+  cc -O2 -o "$program" "$here/src/test/native/delay.c" || return 1
+  # the priority keeps the delay constant on a busy machine
+  ip netns exec "$prefix-hub" nice -n -15 "$program" delay $(($2 / 2))
+  rm "$program"
+  ip -n "$prefix-hub" link set delay txqueuelen 10000 up &&
+    ip -n "$prefix-hub" route add default dev delay table "$table" &&
+    ip netns exec "$prefix-hub" sh -c 'echo 0 | tee /proc/sys/net/ipv4/conf/*/rp_filter >/dev/null' || return 1
+  for n in $(seq "$1"); do
+    ip -n "$prefix-hub" rule add iif "to-dc$n" table "$table" || return 1
+    # a connection carries at most 1 MiB in each round trip, so a large transaction takes seconds even on a fast machine
+    ip netns exec "$prefix-dc$n" sh -c 'echo 4096 16384 1048576 >/proc/sys/net/ipv4/tcp_wmem' || return 1
+  done
+}
+
 remove_namespaces() {
   local name pid
   for name in $(ip netns list 2>/dev/null | awk -v prefix="$prefix-" 'index($1, prefix) == 1 { print $1 }'); do

@@ -5,6 +5,7 @@
 #                                [--picture FILE] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --endurance N [--seed N] [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --pools [--server S] [--logs DIRECTORY] [--no-build]
+#   integration-tests/traffic.sh --production [--server S] [--async] [--steps STEP,...] [--rows N] [--logs DIRECTORY] [--no-build]
 #
 #   --seed N     seed of the order of the failures; random by default, and printed on the first line
 #   --minutes M  duration, at most 60, fractions allowed; each kind of failure occurs at least once, which takes two to four minutes
@@ -12,8 +13,9 @@
 #   --no-fence   the node of an isolated data centre does not blank its keys
 #   --hook       the promotion script calls Heliograph, which otherwise detects the promotion
 #   --reparent   Heliograph runs the switchovers and failovers, without the promotion script; implies --semi-sync
-#   --async      with --reparent: no semi-synchronous replication; a failover may lose the last five seconds before a master died
-#   --server S   with --reparent, --endurance or --pools: mariadb (default), mariadb-11.8 (not with --endurance), mysql-8.0, mysql-8.4 or mysql-9
+#   --async      with --reparent or --production: no semi-sync; a failover may lose the last five seconds before a master died
+#   --server S   with --reparent, --endurance, --pools or --production: mariadb (default), mariadb-11.8 (not with --endurance),
+#                mysql-8.0, mysql-8.4 or mysql-9
 #   --common     instead of Heliograph, the promotion script publishes the master, and HAProxy is reloaded
 #   --picture F  draw the first failover after a master is killed into this SVG file
 #   --logs D     keep the logs of the nodes in this directory
@@ -48,6 +50,15 @@
 # prints the outage of each pool. The exit code is 0 if every writer followed the master, the reader returned to a replica, and no
 # acknowledged row was lost. It also needs etcd, coredns, kubernetes and kube-proxy.
 #
+# --production runs sysbench, with parallel appliers and round trips of 70 ms between the data centres. The last line reads
+# "acknowledged=… lost=… false-conditions=0 problems=0". The exit code is 0 if no acknowledged row was lost (except as --async allows), no
+# node showed a false condition, and each reported outage was within 20 % or 0.3 s of the clients'. It also needs sysbench, cc and
+# /dev/net/tun, and for MySQL's mysqldump, "install-servers.sh mysqlbinlog".
+#
+#   --steps S  some of large-transaction, backup, rolling-restart, switchover, busy-switchover (only with --async) and failover; they run
+#              in this order, and all of them by default
+#   --rows N   rows in sysbench's tables; the default of 1000000 is about 250 MB, and the large transaction changes a quarter of them
+#
 # Needs root, ip, nft, flock, consul, haproxy and the database server, a JDK 17 or newer, and Maven unless --no-build is given. Several
 # runs can share a machine.
 set -uo pipefail
@@ -60,6 +71,10 @@ seed=
 minutes=2
 rounds=
 pools=no
+production=no
+production_option=
+steps=
+rows=1000000
 scenario_option=
 semi_sync=no
 async=no
@@ -76,14 +91,18 @@ fail() {
 
 while [ $# -gt 0 ]; do
   case "$1" in
-    --seed | --minutes | --endurance | --server | --picture | --logs) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
-    --minutes | --picture | --no-fence | --hook | --async | --common) scenario_option="$1" ;;&
+    --seed | --minutes | --endurance | --server | --picture | --logs | --steps | --rows) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
+    --minutes | --picture | --no-fence | --hook | --common) scenario_option="$1" ;;&
+    --steps | --rows) production_option="$1" ;;&
     --endurance)
       [[ "$2" =~ ^([1-9][0-9]?|100)$ ]] || fail "--endurance must be a number from 1 to 100, not '$2'"
       rounds="$2" practice=reparent
       options+=("$1" "$2") && shift
       ;;
     --pools) pools=yes practice=reparent && options+=(--pools yes) ;;
+    --production) production=yes practice=reparent ;;
+    --steps) steps="$2" && shift ;;
+    --rows) rows="$2" && shift ;;
     --seed) seed="$2" && shift ;;
     --minutes) minutes="$2" && shift ;;
     --server) server="$2" && shift ;;
@@ -103,12 +122,24 @@ while [ $# -gt 0 ]; do
   esac
   shift
 done
+if [ "$production" = yes ]; then
+  [ -z "$rounds$scenario_option" ] || fail "--production excludes ${scenario_option:---endurance}"
+  [ "$pools" = no ] || fail "--production excludes --pools"
+  step='(large-transaction|backup|rolling-restart|switchover|busy-switchover|failover)'
+  [[ "$steps" =~ ^($step(,$step)*)?$ ]] || fail "--steps has an unknown step in '$steps'; see --help"
+  [[ "$async" = yes || "$steps" != *busy-switchover* ]] || fail "the step busy-switchover needs --async"
+  [[ "$rows" =~ ^[1-9][0-9]{3,6}$ ]] || fail "--rows must be a number from 1000 to 9999999, not '$rows'"
+  options+=(--production yes --steps "$steps" --rows "$rows")
+elif [ -n "$production_option" ]; then
+  fail "$production_option needs --production"
+fi
+[ "$async" = no ] || scenario_option=--async
 [ -z "$rounds" ] || [ -z "$scenario_option" ] || fail "--endurance excludes $scenario_option"
 [ "$pools" = no ] || [ -z "$rounds$scenario_option" ] || fail "--pools excludes ${scenario_option:---endurance}"
 [ "$practice$async" != reparentno ] || semi_sync=yes
-[ "$async" = no ] || [ "$practice$semi_sync" = reparentno ] || fail "--async needs --reparent, and excludes --semi-sync"
+[ "$async" = no ] || [ "$practice$semi_sync" = reparentno ] || fail "--async needs --reparent or --production, and excludes --semi-sync"
 [[ "$server" =~ ^(mariadb(-11\.8)?|mysql-(8\.0|8\.4|9))$ ]] || fail "--server must be mariadb, mariadb-11.8, mysql-8.0, mysql-8.4 or mysql-9, not '$server'"
-[ "$server" = mariadb ] || [ "$practice" = reparent ] || fail "--server $server needs --reparent, --endurance or --pools"
+[ "$server" = mariadb ] || [ "$practice" = reparent ] || fail "--server $server needs --reparent, --endurance, --pools or --production"
 [ "$server" != mariadb-11.8 ] || [ -z "$rounds" ] || fail "--endurance excludes --server $server: it rebuilds with the installed mariadb-backup"
 [ -n "$seed" ] || seed="$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')"
 [[ "$seed" =~ ^[0-9]{1,18}$ ]] || fail "--seed must be a number, not '$seed'"
@@ -118,9 +149,11 @@ PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
 for tool in ip nft haproxy; do
   command -v "$tool" >/dev/null || fail "needs $tool; run integration-tests/install-servers.sh namespaces haproxy"
 done
+[ "$production" = no ] || hash sysbench cc 2>/dev/null || fail "needs sysbench and cc; run integration-tests/install-servers.sh sysbench cc"
 length="$minutes minutes"
 [ -z "$rounds" ] || length="$rounds rounds"
 [ "$pools" = no ] || length=pools
+[ "$production" = no ] || length=production
 printf 'seed %s, %s, %s, %s, semi-sync: %s\n' "$seed" "$length" "$practice" "$server" "$semi_sync"
 
 # runs that start together build one after the other
@@ -134,10 +167,14 @@ prefix="heliograph-traffic-$$"
 # shellcheck source=namespaces.sh
 . "$here/namespaces.sh"
 make_namespaces 3 || fail "cannot create network namespaces"
+[ "$production" = no ] || add_distance 3 70 || fail "cannot delay the packets between the data centres"
 
 java=java
 [ -z "${JAVA_HOME:-}" ] || java="$JAVA_HOME/bin/java"
-run_in_hub "$java" -Xmx512m -XX:+UseSerialGC "-Dheliograph.home=$distribution" \
+launcher=("$java")
+# One disk cannot flush the commits of three busy servers. This mount is private to "ip netns exec", and ends with the run.
+[ "$production" = no ] || launcher=(sh -c 'mount -t tmpfs traffic /dev/shm && exec "$@"' sh "$java" -Djava.io.tmpdir=/dev/shm)
+run_in_hub "${launcher[@]}" -Xmx512m -XX:+UseSerialGC "-Dheliograph.home=$distribution" \
   -cp "$here/target/test-classes:$(cat "$classpath_file")" io.heliograph.it.traffic.TrafficRun \
   --seed "$seed" --minutes "$minutes" --semi-sync "$semi_sync" --practice "$practice" --fence "$fence" --server "$server" \
   ${options[@]+"${options[@]}"} --namespaces "$prefix"

@@ -115,4 +115,17 @@ class NightlyScriptTest {
         assertThat(result.stdout()).isEmpty();
         assertThat(result.stderr()).contains("'rafts'");
     }
+
+    @Test
+    void when_the_production_profile_fails_then_the_summary_has_each_server_and_mode() throws IOException {
+        fake("traffic.sh", "exit 1");
+        String command = "CI=true ./integration-tests/traffic.sh --production ";
+
+        assertThat(summary(nightly("production")))
+                .containsExactly(
+                        "FAILED production",
+                        command + "--logs target/nightly/production/mariadb",
+                        command + "--async --logs target/nightly/production/async",
+                        command + "--server mysql-8.4 --logs target/nightly/production/mysql");
+    }
 }

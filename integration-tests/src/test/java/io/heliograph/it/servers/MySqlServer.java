@@ -220,4 +220,9 @@ public final class MySqlServer extends RealServer {
     boolean isReady() throws SQLException {
         return Databases.acceptsWrites(jdbcUrl() + "&connectTimeout=3000&socketTimeout=10000");
     }
+
+    /** MySQL's own {@code mysqldump}, which is installed together with {@code mysqlbinlog}. */
+    public static Path dumpProgram() {
+        return ServerBinaries.mysqlbinlog().resolveSibling("../mysql-client/bin/mysqldump");
+    }
 }

@@ -57,6 +57,12 @@ final class Application implements AutoCloseable {
         return new Application(DIRECT, directUrl(server), server.database().writePause(), retryPause);
     }
 
+    /** Starts an application that keeps trying one server, and so sees when that server begins and ceases to commit. */
+    static Application beside(DataCentre server) {
+        Duration pause = Duration.ofMillis(40);
+        return new Application(server.number(), directUrl(server), pause, pause);
+    }
+
     void pinTo(DataCentre server) {
         url = directUrl(server);
     }

@@ -1,5 +1,6 @@
 package io.heliograph.it.traffic;
 
+import io.heliograph.it.servers.Commands;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.MariaDbServer.Series;
 import io.heliograph.it.servers.MySqlServer;
@@ -32,8 +33,10 @@ abstract sealed class Database {
      *     requires
      * @param isRebuilding whether Heliograph also rebuilds servers; they then have every option that
      *     {@code doctor --cnf} prints
+     * @param isProduction whether the servers have parallel appliers, and memory for the tables of {@link Sysbench}
      */
-    record Settings(String server, boolean isSemiSync, boolean isReparenting, boolean isRebuilding) {}
+    record Settings(
+            String server, boolean isSemiSync, boolean isReparenting, boolean isRebuilding, boolean isProduction) {}
 
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
@@ -143,6 +146,22 @@ abstract sealed class Database {
                 .until(() -> query("select 1 as one", "one").equals("1"));
     }
 
+    /** Takes a consistent dump of the applications' database with its position in the binary log, and discards it. */
+    void backUp() {
+        List<String> command = new ArrayList<>(dumpCommand());
+        command.addAll(List.of(
+                "--host=" + host,
+                "--user=" + user,
+                "--password=" + password,
+                "--single-transaction",
+                "--flush-logs",
+                "--result-file=/dev/null",
+                "heliograph"));
+        Commands.run(command);
+    }
+
+    abstract List<String> dumpCommand();
+
     /** Waits until the server has applied this {@link #executed} GTID set of another one. */
     void awaitApplied(String gtids) {
         Awaitility.await(address() + " to apply " + gtids)
@@ -159,6 +178,8 @@ abstract sealed class Database {
     abstract Duration writePause();
 
     abstract String waitFunction();
+
+    abstract void resetBinaryLogs() throws SQLException;
 
     /** The GTIDs in the binary log. */
     abstract String executed() throws SQLException;
@@ -187,6 +208,10 @@ abstract sealed class Database {
         static Database start(Settings settings, List<String> inside, String host, List<String> options)
                 throws SQLException {
             options.addAll(List.of("--log-bin", "--log-slave-updates", "--binlog-format=row"));
+            if (settings.isProduction()) {
+                options.addAll(List.of(
+                        "--innodb-buffer-pool-size=512M", "--innodb-log-file-size=256M", "--slave-parallel-threads=4"));
+            }
             if (settings.isSemiSync()) {
                 options.addAll(List.of(
                         // with automatic failover, the leader decides who sends ACKs
@@ -217,6 +242,16 @@ abstract sealed class Database {
         @Override
         String waitFunction() {
             return "master_gtid_wait";
+        }
+
+        @Override
+        List<String> dumpCommand() {
+            return List.of("mariadb-dump", "--no-defaults", "--master-data=2");
+        }
+
+        @Override
+        void resetBinaryLogs() throws SQLException {
+            run("reset master");
         }
 
         @Override
@@ -300,6 +335,9 @@ abstract sealed class Database {
                 options.add(release.semiSyncPlugins());
                 options.add("--" + release.semiSync(true) + "timeout=86400000");
             }
+            if (settings.isProduction()) {
+                options.addAll(List.of("--innodb-buffer-pool-size=512M", "--innodb-redo-log-capacity=256M"));
+            }
             List<String> prefix = new ArrayList<>(inside);
             if (settings.isRebuilding()) {
                 options.add("--plugin-load-add=mysql_clone.so");
@@ -331,6 +369,16 @@ abstract sealed class Database {
         @Override
         String waitFunction() {
             return "wait_for_executed_gtid_set";
+        }
+
+        @Override
+        List<String> dumpCommand() {
+            return List.of(MySqlServer.dumpProgram().toString(), "--no-defaults", "--source-data=2");
+        }
+
+        @Override
+        void resetBinaryLogs() throws SQLException {
+            run(release.resetBinaryLogs());
         }
 
         /** At MariaDB's rate, the replicas fall behind on a busy machine, and switchovers are refused. */

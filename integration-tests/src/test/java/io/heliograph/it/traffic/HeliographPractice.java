@@ -284,17 +284,50 @@ final class HeliographPractice implements Practice {
     }
 
     private boolean switchOver(DataCentre at) {
-        JsonNode response = send(request(at, "/v1/clusters/orders/switchover")
-                .timeout(SOON)
-                .header("Content-Type", "application/json")
-                .POST(BodyPublishers.ofString("{\"ignore\":[\"privileged-client\",\"undeliverable\"]}"))
-                .build());
+        JsonNode response = post(
+                at, "/v1/clusters/orders/switchover", Map.of("ignore", List.of("privileged-client", "undeliverable")));
         String problem = response.path("detail").asText(lastProblem);
         if (!problem.equals(lastProblem)) {
             System.out.println("  " + at + " refused the switchover: " + problem);
             lastProblem = problem;
         }
         return response.has("revision");
+    }
+
+    /** Requests one switchover, and ignores no blocker. Returns the response. */
+    JsonNode switchOverTo(DataCentre candidate) {
+        return post(
+                candidate,
+                "/v1/clusters/orders/switchover",
+                Map.of("candidate", candidate.database().address()));
+    }
+
+    void transferLeadership(DataCentre to) {
+        await(() -> post(to, "/v1/leader", Map.of("to", to.toString()))
+                .path("leader")
+                .asText()
+                .equals(to.toString()));
+    }
+
+    void disableCooldown() {
+        await(() -> send("PATCH", "/v1/clusters/orders", "{\"cooldown\":\"0s\"}"));
+    }
+
+    void beginMaintenance(DataCentre server) {
+        await(() -> send("PUT", maintenancePath(server), "{\"for\":\"10m\"}"));
+    }
+
+    void endMaintenance(DataCentre server) {
+        await(() -> send("DELETE", maintenancePath(server), ""));
+    }
+
+    private static String maintenancePath(DataCentre server) {
+        return "/v1/clusters/orders/maintenance/" + server.database().address();
+    }
+
+    /** The cluster as one node shows it; an empty object if the node does not respond. */
+    JsonNode cluster(DataCentre at) {
+        return send(request(at, "/v1/clusters/orders").GET().build());
     }
 
     /** Time of the last master change, in microseconds since the epoch. */
@@ -378,6 +411,14 @@ final class HeliographPractice implements Practice {
             lastProblem = response.path("detail").asText(lastProblem);
             return response.path("outcome").asText().equals("committed");
         });
+    }
+
+    private JsonNode post(DataCentre at, String path, Map<String, ?> body) {
+        return send(request(at, path)
+                .timeout(SOON)
+                .header("Content-Type", "application/json")
+                .POST(BodyPublishers.ofString(JSON.valueToTree(body).toString()))
+                .build());
     }
 
     private JsonNode topology(DataCentre at) {

@@ -28,7 +28,8 @@ public final class TrafficRun {
     /**
      * Exit codes: 0 if no row was written to a wrong server, no wrong master was published, and everything recovered;
      * if Heliograph reparents, the rules of {@link Safety} must hold, too. With {@code --endurance}, see
-     * {@link Endurance#run}; with {@code --pools}, {@link Pools#run}.
+     * {@link Endurance#run}; with {@code --pools}, {@link Pools#run}; with {@code --production},
+     * {@link Production#run}.
      *
      * @param arguments pairs of option and value, which {@code traffic.sh} has checked
      */
@@ -40,7 +41,11 @@ public final class TrafficRun {
         boolean isSemiSync = options.get("--semi-sync").equals("yes");
         boolean isReparenting = options.get("--practice").equals("reparent");
         Database.Settings database = new Database.Settings(
-                options.get("--server"), isSemiSync, isReparenting, options.containsKey("--endurance"));
+                options.get("--server"),
+                isSemiSync,
+                isReparenting,
+                options.containsKey("--endurance"),
+                options.containsKey("--production"));
         List<AutoCloseable> parts = new ArrayList<>();
         int status = 1;
         try {
@@ -50,11 +55,16 @@ public final class TrafficRun {
                 parts.add(centre);
                 centres.add(centre);
             }
-            boolean hasPassed = database.isRebuilding()
-                    ? runEndurance(options, centres, parts)
-                    : options.containsKey("--pools")
-                            ? runPools(options, centres, parts)
-                            : runScenarios(options, database, centres, parts);
+            boolean hasPassed;
+            if (database.isRebuilding()) {
+                hasPassed = runEndurance(options, centres, parts);
+            } else if (database.isProduction()) {
+                hasPassed = runProduction(options, isSemiSync, centres, parts);
+            } else if (options.containsKey("--pools")) {
+                hasPassed = runPools(options, centres, parts);
+            } else {
+                hasPassed = runScenarios(options, database, centres, parts);
+            }
             status = hasPassed ? 0 : 1;
         } finally {
             Collections.reverse(parts);
@@ -77,6 +87,20 @@ public final class TrafficRun {
         parts.add(() -> saveLogs(options, heliograph));
         return new Endurance(centres, new Links(CENTRES, true), heliograph, supervisor, hooks)
                 .run(Integer.parseInt(options.get("--endurance")), new Random(Long.parseLong(options.get("--seed"))));
+    }
+
+    private static boolean runProduction(
+            Map<String, String> options, boolean isSemiSync, List<DataCentre> centres, List<AutoCloseable> parts)
+            throws Exception {
+        Sysbench sysbench = new Sysbench(centres, Integer.parseInt(options.get("--rows")));
+        parts.add(sysbench);
+        HeliographPractice heliograph =
+                new HeliographPractice(centres, false, !isSemiSync, true, !isSemiSync, null, Map.of());
+        parts.add(heliograph);
+        parts.add(() -> saveLogs(options, heliograph));
+        Production production = new Production(centres, heliograph, sysbench, isSemiSync);
+        parts.add(production);
+        return production.run(Production.Step.parse(options.get("--steps"), isSemiSync));
     }
 
     private static boolean runPools(Map<String, String> options, List<DataCentre> centres, List<AutoCloseable> parts)

@@ -18,6 +18,7 @@ import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.daemon.ha.status.Diagnosis;
+import io.heliograph.daemon.ha.status.Transitions;
 import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.daemon.ha.topology.Replicas;
@@ -136,6 +137,7 @@ final class Monitor {
     private final class Progress {
         private RegisteredCluster cluster;
         private Diagnosis diagnosis = Diagnosis.NONE;
+        private final Transitions transitions = new Transitions();
 
         /** Since when all rounds have agreed on the proposal. */
         private Moment proposedAt = context.moment();
@@ -280,6 +282,7 @@ final class Monitor {
                 progress.cluster.isDemoting() && Guard.of(0, progress.cluster).equals(Guard.of(0, cluster))
                         ? progress.demotingSince
                         : context.moment();
+        progress.transitions.update(progress.cluster, cluster, context.moment());
         progress.cluster = cluster;
         progress.changedAt = context.moment();
         if (cluster.isDemoting()) {
@@ -456,6 +459,7 @@ final class Monitor {
         } else {
             boolean areProbesLate = lacksFreshResults(view, reports, freshMillis);
             isMasterDead = decide(progress, round.with(view), areProbesLate).condition() == Condition.DEAD_MASTER;
+            progress.set(progress.transitions.addTo(progress.diagnosis, round.with(view), reports));
         }
         progress.hadQuorum = view != null;
         Duration silence = isMasterDead && view != null

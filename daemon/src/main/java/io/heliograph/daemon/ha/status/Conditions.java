@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lists all that is wrong with a cluster, causes before their consequences: the faults of the replicas, the condition
  * of the master, the loss of redundancy, why there would be no automatic failover, and last a pause or cooldown. No
- * entry hides another.
+ * entry hides another. The intermediate states of the leader's own changes are not listed; see {@link Transitions}.
  *
  * @param diagnosis what the probes of all nodes show
  * @param readiness null if this node has none
@@ -68,7 +68,7 @@ public record Conditions(
      *     command
      */
     public ClusterStatus status(ClusterStatus before, Instant now, UnaryOperator<ActiveCondition> withAcceptedCommand) {
-        List<ActiveCondition> conditions = list().stream()
+        List<ActiveCondition> conditions = withoutIntermediateStates(list(), before).stream()
                 .map(each -> each.command().isEmpty() ? each : withAcceptedCommand.apply(each))
                 .map(each -> each.command().isEmpty() ? each.withCommand(Commands.show(cluster.alias())) : each)
                 .map(each -> each.withSince(before.conditions().stream()
@@ -111,7 +111,7 @@ public record Conditions(
             all.add(committingAlone());
         }
         if (hasWorkingMaster()) {
-            unavailableFailover().ifPresent(all::add);
+            unavailableFailover().map(each -> unsettledReparent().orElse(each)).ifPresent(all::add);
         }
         if ((hasWorkingMaster() || diagnosis.detection().condition() == Condition.WRITES_BLOCKED)
                 && cluster.roles().master().isSemiSyncLeftOn()) {
@@ -144,6 +144,43 @@ public record Conditions(
                         && postponed.stream().anyMatch(server -> server.equals(fault.server()))
                 ? new ActiveCondition(fault.kind(), fault.server(), ConditionText.onlyTheApplier(fault.message()), "")
                 : fault;
+    }
+
+    // ---- transitions
+
+    /**
+     * A reparent is shown in place of its intermediate states. A transition ends no condition that is shown already.
+     */
+    private List<ActiveCondition> withoutIntermediateStates(List<ActiveCondition> all, ClusterStatus before) {
+        return all.stream()
+                .flatMap(each -> isIntermediateState(each)
+                                && before.conditions().stream().noneMatch(each::isSameAs)
+                        ? unsettledReparent().stream()
+                        : Stream.of(each))
+                .distinct()
+                .toList();
+    }
+
+    private boolean isIntermediateState(ActiveCondition condition) {
+        HostPort server = Objects.requireNonNullElse(condition.server(), master());
+        boolean isInTransition = diagnosis.inTransition().contains(server);
+        return switch (condition.kind()) {
+            case MASTER_READ_ONLY -> isInTransition && unsettledReparent().isPresent();
+            case REPLICATION_STOPPED, REPLICA_LAGGING -> isInTransition;
+            case ERRANT_TRANSACTIONS -> isInTransition
+                    && !cluster.roles().of(server).isDiverged();
+            case NO_REPLICA -> diagnosis.inTransition().stream().anyMatch(each -> !each.equals(master()));
+            default -> false;
+        };
+    }
+
+    /** The condition of a reparent whose servers are in transition; empty if that reparent is blocked. */
+    private Optional<ActiveCondition> unsettledReparent() {
+        return cluster.reparentOrNull() != null
+                        && diagnosis.inTransition().contains(master())
+                        && ofReparent().isEmpty()
+                ? Optional.ofNullable(Diagnosis.running(cluster).ofMaster())
+                : Optional.empty();
     }
 
     // ---- rebuilds
@@ -285,6 +322,9 @@ public record Conditions(
         List<Blocker> faults = blockers().stream()
                 .filter(blocker -> !RESTRICTIONS.contains(blocker.kind()))
                 .filter(blocker -> blocker.kind() != Blocker.Kind.UNPROTECTED || !isCommittingAlone())
+                // just after a crash of the master, older probes still show its replicas as connected
+                .filter(blocker ->
+                        blocker.kind() != Blocker.Kind.MASTER_REACHABLE || diagnosis.isMasterCutOffFromNode())
                 .toList();
         // show UNPROTECTED only if there is no other blocker, because it follows from the others
         return faults.stream()

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -41,18 +42,26 @@ import org.jspecify.annotations.Nullable;
  * @param master the master that was published at the time; null if that does not matter
  * @param ofMaster the detection's condition, with advice; null if it has none, or only repeats one of the replicas
  * @param ofReplicas the faults of the other servers, in the cluster's order
+ * @param inTransition see {@link Transitions}
+ * @param isMasterCutOffFromNode whether a node has lost the master, and another node has reached it since
  */
 public record Diagnosis(
         Detection detection,
         @Nullable HostPort master,
         @Nullable ActiveCondition ofMaster,
-        List<ActiveCondition> ofReplicas) {
+        List<ActiveCondition> ofReplicas,
+        Set<HostPort> inTransition,
+        boolean isMasterCutOffFromNode) {
 
-    public static final Diagnosis NONE = new Diagnosis(Detection.keep(Condition.NONE), null, null, List.of());
+    public static final Diagnosis NONE =
+            new Diagnosis(Detection.keep(Condition.NONE), null, null, List.of(), Set.of(), false);
 
-    /** Whether the master is as published, and no server has a fault. */
+    /** Whether the master is as published, and no server has a fault or is in transition. */
     public boolean isHealthy() {
-        return detection.equals(NONE.detection) && ofReplicas.isEmpty();
+        return detection.equals(NONE.detection)
+                && ofReplicas.isEmpty()
+                && inTransition.isEmpty()
+                && !isMasterCutOffFromNode;
     }
 
     /** The same diagnosis without a new master. */
@@ -61,7 +70,9 @@ public record Diagnosis(
                 new Detection(null, detection.condition(), detection.detail(), detection.server()),
                 master,
                 ofMaster,
-                ofReplicas);
+                ofReplicas,
+                inTransition,
+                isMasterCutOffFromNode);
     }
 
     // ---- without probes
@@ -73,7 +84,7 @@ public record Diagnosis(
         ActiveCondition shown = condition == Condition.NONE
                 ? null
                 : shown(detection, Advice.text(condition, cluster.alias(), master), "");
-        return new Diagnosis(detection, master, shown, List.of());
+        return new Diagnosis(detection, master, shown, List.of(), Set.of(), false);
     }
 
     /** For a cluster with a running reparent. */
@@ -136,7 +147,7 @@ public record Diagnosis(
             // a summary shows only this condition, which is the most severe
             ofMaster = ofMaster.withMessage(ConditionText.afterFaultsOfReplicas(ofReplicas, ofMaster.message()));
         }
-        return new Diagnosis(detection, master, ofMaster, List.copyOf(ofReplicas));
+        return new Diagnosis(detection, master, ofMaster, List.copyOf(ofReplicas), Set.of(), false);
     }
 
     private static boolean awaitsAck(ServerStatus master) {

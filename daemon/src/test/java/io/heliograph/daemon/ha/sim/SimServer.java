@@ -228,6 +228,7 @@ public final class SimServer {
 
     private long lastHeard;
     private long nextConnect;
+    private long connectMillis;
     private int attempts;
     private int threadStarts;
     private String receiverError = "";
@@ -976,6 +977,11 @@ public final class SimServer {
         connectRetryMillis = millis;
     }
 
+    /** How long a receiver needs from its start to its connection. */
+    void setConnectTime(long millis) {
+        connectMillis = millis;
+    }
+
     /** The receiver ends after this many failed attempts to connect. */
     void setRetryCount(int count) {
         retryCount = count;
@@ -1006,7 +1012,7 @@ public final class SimServer {
             receiver = Receiver.CONNECTING;
             receiverError = "";
             attempts = 0;
-            nextConnect = servers.now();
+            nextConnect = servers.now() + connectMillis;
             isReceiverSemiSync = sendsAcks;
         }
     }

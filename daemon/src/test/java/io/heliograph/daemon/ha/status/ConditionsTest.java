@@ -8,6 +8,7 @@ import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
+import io.heliograph.command.Verdict;
 import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -167,5 +168,24 @@ class ConditionsTest {
         return Diagnosis.of(cluster, new Detection(null, condition, "", DB2), VIEW, Diagnosis.NONE, 0)
                 .ofMaster()
                 .message();
+    }
+
+    @Test
+    void when_a_server_is_in_transition_then_its_errant_transactions_are_shown_only_with_a_recorded_verdict() {
+        RegisteredCluster cluster = cluster(
+                DB1,
+                AUTOMATIC,
+                Reparent.of(Reparent.Kind.SWITCHOVER, DB2, DB1, Reparent.Baseline.NONE, "")
+                        .in(Reparent.Phase.REPOINTING));
+        ActiveCondition errant = new ActiveCondition(Condition.ERRANT_TRANSACTIONS, DB2, "", "");
+        Diagnosis diagnosis =
+                new Diagnosis(Detection.keep(Condition.NONE), DB1, null, List.of(errant), Set.of(DB1, DB2), false);
+        RegisteredCluster diverged = cluster.withRoles(cluster.roles()
+                .with(DB2, its -> its.with(new Verdict.Diverged(Verdict.Cause.ERRANT_TRANSACTIONS, "a:1"))));
+
+        assertThat(status(cluster, diagnosis, READY, 0).conditions())
+                .extracting(ActiveCondition::kind)
+                .containsExactly(Condition.SWITCHOVER_RUNNING);
+        assertThat(status(diverged, diagnosis, READY, 0).condition()).isEqualTo(Condition.ERRANT_TRANSACTIONS);
     }
 }

@@ -62,7 +62,7 @@ final class SetupScript {
             "(replication slave|replication master|read_only|connection|binlog) admin|set user",
             "(replication_slave|system_variables|connection)_admin|system_user|set_user_id|set_any_definer",
             "select on mysql\\.\\*",
-            "select \\(user, host, repl_slave_priv, insert_priv, update_priv, delete_priv\\) on mysql\\.user");
+            "select \\(user, host, password_lifetime, repl_slave_priv, insert_priv, update_priv, delete_priv\\) on mysql\\.user");
 
     /**
      * Ends the script on a replica, where an account would be an errant transaction: {@code sql_mode} rejects the text,

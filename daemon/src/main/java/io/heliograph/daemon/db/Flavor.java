@@ -294,6 +294,18 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     public abstract List<String> accountsPrivileges();
 
     /**
+     * Selects the accounts whose passwords have a lifetime. It ends in its {@code where} clause, which can use the
+     * column {@code user}.
+     */
+    public abstract String expiringAccountsQuery();
+
+    /**
+     * An option that opens a port which {@code max_connections} does not limit, with an example value. It needs a
+     * restart.
+     */
+    public abstract OptionFile.Option adminPortOption();
+
+    /**
      * Lists which role is granted to which user or role, as the columns {@code role} and {@code grantee}. Needs the
      * {@link #accountsPrivileges}.
      */

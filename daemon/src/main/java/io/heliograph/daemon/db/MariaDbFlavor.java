@@ -265,6 +265,17 @@ final class MariaDbFlavor extends Flavor {
     }
 
     @Override
+    public String expiringAccountsQuery() {
+        return "select user from mysql.global_priv where coalesce(nullif(json_value(priv, '$.password_lifetime'), -1),"
+                + " @@global.default_password_lifetime) > 0";
+    }
+
+    @Override
+    public OptionFile.Option adminPortOption() {
+        return new OptionFile.Option("extra_port", "33062");
+    }
+
+    @Override
     public String roleGrantsQuery() {
         return "select role, user as grantee from mysql.roles_mapping union all select 'PUBLIC', user from mysql.user";
     }

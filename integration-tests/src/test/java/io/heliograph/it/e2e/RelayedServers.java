@@ -240,6 +240,13 @@ final class RelayedServers implements AutoCloseable {
                 server(number).url(), server(number).user(), server(number).password());
     }
 
+    /** Connects to another port of the server. */
+    Connection connect(int number, int port) throws SQLException {
+        Server server = server(number);
+        return DriverManager.getConnection(
+                server.url().replace(server.address(), "127.0.0.1:" + port), server.user(), server.password());
+    }
+
     void run(int number, String... statements) throws SQLException {
         try (Connection connection = connect(number);
                 Statement statement = connection.createStatement()) {

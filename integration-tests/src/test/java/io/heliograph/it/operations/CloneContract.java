@@ -86,7 +86,7 @@ abstract class CloneContract {
                     "create user repl identified by 'it''s\\\\secret' require ssl",
                     "grant replication client, replication_slave_admin, system_variables_admin, connection_admin, process, reload,"
                             + " system_user, show databases, clone_admin on *.* to admin",
-                    "grant select (user, host, repl_slave_priv, insert_priv, update_priv, delete_priv) on mysql.user to admin",
+                    "grant select (user, host, password_lifetime, repl_slave_priv, insert_priv, update_priv, delete_priv) on mysql.user to admin",
                     "grant select on mysql.db to admin",
                     "grant select on mysql.tables_priv to admin",
                     "grant select on performance_schema.* to admin",

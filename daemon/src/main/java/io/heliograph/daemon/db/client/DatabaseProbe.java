@@ -35,6 +35,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -132,6 +133,7 @@ public final class DatabaseProbe implements AutoCloseable {
     private final Logins adminLogins;
     private final Duration timeout;
     private final EventLoopGroup loop = new NioEventLoopGroup(1, new DefaultThreadFactory("database-probe", true));
+    private final AtomicBoolean isClosed = new AtomicBoolean();
     private final NameLookup lookups = new NameLookup(InetAddress::getAllByName);
     private final NameLookup sourceLookups = new NameLookup(InetAddress::getAllByName);
     private final Map<HostPort, Opened> connections = new ConcurrentHashMap<>();
@@ -286,8 +288,9 @@ public final class DatabaseProbe implements AutoCloseable {
         } else if (headroom.observe(status)) {
             maintenanceDue.accept(
                     server,
-                    () -> headroom.maintain()
-                            && (status != null || (isManaged.test(server) && admitProbe(server, headroom))));
+                    () -> status == null && isManaged.test(server)
+                            ? admitProbe(server, headroom)
+                            : headroom.maintain());
         }
     }
 
@@ -581,6 +584,9 @@ public final class DatabaseProbe implements AutoCloseable {
         headrooms.values().forEach(Headroom::close);
         lookups.close();
         sourceLookups.close();
-        loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+        if (!isClosed.getAndSet(true)) {
+            // A shutdown aborts the connections before it runs the queued tasks, which end them properly.
+            loop.execute(() -> loop.shutdownGracefully(0, 1, TimeUnit.SECONDS));
+        }
     }
 }

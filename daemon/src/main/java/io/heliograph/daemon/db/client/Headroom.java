@@ -28,6 +28,9 @@ import org.slf4j.LoggerFactory;
  * a <em>gate</em> in {@code init_connect} holds the other users to the old limit. The kept connection runs no
  * operation, and never takes the lock of {@link AdminSession}.
  *
+ * <p><b>The reserved connection</b> is the operator's way in. A node without a kept connection borrows it only for a
+ * login, and gives it back as soon as that frees it.
+ *
  * <p><b>Failures:</b> if the node dies meanwhile, the gate expires. It records the old limit, which any node's
  * {@link #maintain} restores.
  *
@@ -64,8 +67,8 @@ final class Headroom {
 
     private static final Duration MAINTENANCE_INTERVAL = Duration.ofMinutes(1);
 
-    /** The same while the probes are refused. */
-    private static final Duration REFUSED_INTERVAL = Duration.ofSeconds(2);
+    /** The same while the probes are refused, or the reserved connection is borrowed. */
+    private static final Duration FULL_INTERVAL = Duration.ofSeconds(2);
 
     private static final Duration RETRY_TIME = Duration.ofMillis(800);
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(20);
@@ -74,6 +77,9 @@ final class Headroom {
     private final Supplier<CompletableFuture<ServerSession>> adminLogin;
 
     private volatile @Nullable ServerSession kept;
+
+    /** Whether the kept connection was opened on a full server, and may still be above its limit. */
+    private volatile boolean isBorrowed;
 
     private volatile boolean isFull;
     private volatile boolean isClosed;
@@ -99,7 +105,7 @@ final class Headroom {
         ServerSession open = kept;
         boolean hasRestarted = status != null && !status.runId().equals(runId);
         boolean isMissing = open == null ? wasFull && !isFull : !open.isOpen();
-        Duration interval = status == null ? REFUSED_INTERVAL : MAINTENANCE_INTERVAL;
+        Duration interval = status == null || isBorrowed ? FULL_INTERVAL : MAINTENANCE_INTERVAL;
         if (!hasRestarted && !isMissing && System.nanoTime() - maintainedNanos < interval.toNanos()) {
             return false;
         }
@@ -113,15 +119,36 @@ final class Headroom {
      * never throws.
      */
     synchronized boolean maintain() {
+        ServerSession last = kept;
+        if (isFull && (last == null || !last.isOpen())) {
+            drop();
+            return false;
+        }
         try {
             ServerSession open = keep();
             if (gateOf(settings(open)).find() && tryLock(open, 0)) {
                 restore(open);
             }
-            return true;
+            if (isBorrowed) {
+                returnReservedConnection(open);
+            }
+            return kept != null;
         } catch (ServerError | IOException | RuntimeException e) {
             LOG.debug("{}: cannot keep a connection for operations: {}", server, e.getMessage());
             return false;
+        }
+    }
+
+    /**
+     * While further connections are above the limit, closing this one would free nothing, and would lock this node out.
+     */
+    private void returnReservedConnection(ServerSession open) throws ServerError, IOException {
+        String query = "select cast(variable_value - @@global.max_connections as signed) as excess from "
+                + open.flavor().globalStatusTable() + " where variable_name = 'Threads_connected'";
+        long excess = Long.parseLong(open.run(query, TIMEOUT).get(0).getOrDefault("excess", ""));
+        isBorrowed = excess > 0;
+        if (excess == 1) {
+            drop();
         }
     }
 
@@ -133,6 +160,7 @@ final class Headroom {
         kept = null;
         open = loginWithRetries();
         kept = open;
+        isBorrowed = isFull;
         try {
             open.post(AdminSession.SESSION_SETTINGS);
             open.post(KEEP_OPEN);
@@ -150,6 +178,7 @@ final class Headroom {
     }
 
     private void drop() {
+        isBorrowed = false;
         ServerSession open = kept;
         kept = null;
         if (open != null) {

@@ -42,6 +42,7 @@ final class MySqlConnection extends SqlConnection {
     private static final int UTF8MB4 = 45;
     private static final int SCRAMBLE = 20;
     private static final int FIRST_SCRAMBLE = 8;
+    private static final int COM_QUIT = 1;
     private static final int COM_QUERY = 3;
     private static final int COM_BINLOG_DUMP = 0x12;
     /** The dump ends with the last log, instead of waiting for new events. */
@@ -381,6 +382,11 @@ final class MySqlConnection extends SqlConnection {
                 .writeByte(0)
                 .writeByte(COM_QUERY)
                 .writeBytes(text));
+    }
+
+    @Override
+    void sendQuit(ChannelHandlerContext connected) {
+        send(connected, 0, connected.alloc().buffer(1).writeByte(COM_QUIT));
     }
 
     // ---- binary logs. These methods take far more memory than a probe, so a node's own process must not call them.

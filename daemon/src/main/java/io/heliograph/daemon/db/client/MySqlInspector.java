@@ -205,6 +205,23 @@ public final class MySqlInspector implements AutoCloseable {
         return version.toString();
     }
 
+    /** Whether a password of this user has a lifetime. Also true if this node's user may not see that. */
+    public synchronized boolean mayPasswordExpire(String user) throws IOException {
+        try {
+            return !admin.run(admin.flavor().expiringAccountsQuery() + " and user = '" + quoted(user) + "' limit 1")
+                    .isEmpty();
+        } catch (ServerError e) {
+            return true;
+        }
+    }
+
+    /** Whether the server has a port on which an administrator can log in while it is full. */
+    public synchronized boolean hasAdminPort() throws ServerError, IOException {
+        return admin.run("select @@global." + admin.flavor().adminPortOption().name() + " as setting").stream()
+                .map(row -> row.getOrDefault("setting", ""))
+                .anyMatch(value -> !value.isEmpty() && !value.equals("0"));
+    }
+
     /** The IP addresses or host names from which its replicas are connected. */
     public synchronized List<String> replicaHosts() throws ServerError, IOException {
         return admin.run(DatabaseProbe.MYSQL_REPLICA_HOSTS + " limit 100").stream()

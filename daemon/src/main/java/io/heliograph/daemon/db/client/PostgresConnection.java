@@ -226,4 +226,9 @@ final class PostgresConnection extends SqlConnection {
     void sendQuery(ChannelHandlerContext connected, String sql) {
         send(connected, 'Q', utf8(sql), new byte[1]);
     }
+
+    @Override
+    void sendQuit(ChannelHandlerContext connected) {
+        send(connected, 'X');
+    }
 }

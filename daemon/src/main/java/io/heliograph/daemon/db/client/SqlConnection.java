@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -124,6 +125,9 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /** Need not flush. */
     abstract void sendQuery(ChannelHandlerContext connected, String sql);
 
+    /** Tells the server that the session ends, and flushes. */
+    abstract void sendQuit(ChannelHandlerContext connected);
+
     abstract void received(ChannelHandlerContext connected, ByteBuf message) throws ServerError, IOException;
 
     boolean isOpen() {
@@ -131,12 +135,33 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
         return connected != null && connected.channel().isActive();
     }
 
+    /**
+     * Fails the pending queries, and never waits for the server. An idle session first announces its end, because the
+     * server would otherwise log it as aborted. Any thread may call this.
+     */
     void close() {
         lost.cancel(false);
         ChannelHandlerContext connected = context;
-        if (connected != null) {
-            connected.close();
+        if (connected == null) {
+            return;
         }
+        if (connected.executor().inEventLoop()) {
+            quitAndClose(connected);
+            return;
+        }
+        try {
+            connected.executor().execute(() -> quitAndClose(connected));
+        } catch (RejectedExecutionException e) {
+            // the event loop has closed all its connections
+        }
+    }
+
+    private void quitAndClose(ChannelHandlerContext connected) {
+        // the flush would also send a pending statement, which the caller no longer wants
+        if (isOpen() && !awaitsResponse()) {
+            sendQuit(connected);
+        }
+        connected.close();
     }
 
     // ---- for the protocols

@@ -31,6 +31,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,25 +52,34 @@ public final class AdminConnections implements AutoCloseable {
      */
     private record LoginTest(Input input, ReplicationTest test, long nanos) {
 
-        /** A password can expire, and a failure can have a cause that the input does not show. */
+        /** For a login that can begin to fail although the input stays the same. */
         private static final Duration SUCCESS_TTL = Duration.ofHours(1);
 
+        /** A failure can have a cause that the input does not show. */
         private static final Duration FAILURE_TTL = Duration.ofMinutes(5);
 
         record Input(
                 HostPort master, HostPort replica, ReplicationLogin login, SourceTls tls, String accountsVersion) {}
 
-        boolean holdsFor(Input current) {
-            return input.equals(current)
-                    && System.nanoTime() - nanos < (test.isOk() ? SUCCESS_TTL : FAILURE_TTL).toNanos();
+        boolean holdsFor(Input current, long nowNanos, MySqlInspector replica) throws IOException {
+            if (!input.equals(current)) {
+                return false;
+            }
+            boolean isRecent = nowNanos - nanos < (test.isOk() ? SUCCESS_TTL : FAILURE_TTL).toNanos();
+            return isRecent
+                    || (test.isOk()
+                            && !input.tls().usesCertificates()
+                            && !replica.mayPasswordExpire(input.login().user()));
         }
     }
 
     private final @Nullable DatabaseProbe probe;
     private final Function<String, @Nullable ReplicationLogin> replication;
     private final Map<String, Map<HostPort, MySqlAdmin>> clusters = new ConcurrentHashMap<>();
-    /** The last one of each cluster. */
-    private final Map<String, LoginTest> loginTests = new ConcurrentHashMap<>();
+    private final LongSupplier nanoTime;
+
+    /** The last one for each replica, so that a change of the likely candidate repeats none. */
+    private final Map<HostPort, LoginTest> loginTests = new ConcurrentHashMap<>();
 
     /**
      * By cluster, the TLS options that each server had when it was last read as a replica. A promotion erases them on
@@ -82,6 +92,15 @@ public final class AdminConnections implements AutoCloseable {
      * @param replication the replication user for a cluster's alias; null for none
      */
     public AdminConnections(@Nullable DatabaseProbe probe, Function<String, @Nullable ReplicationLogin> replication) {
+        this(probe, replication, System::nanoTime);
+    }
+
+    /** @param nanoTime a clock like {@link System#nanoTime}, for the age of a {@link #testReplicationLogin} */
+    public AdminConnections(
+            @Nullable DatabaseProbe probe,
+            Function<String, @Nullable ReplicationLogin> replication,
+            LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
         this.probe = probe;
         this.replication = replication;
     }
@@ -210,8 +229,8 @@ public final class AdminConnections implements AutoCloseable {
 
     /**
      * Carries out {@link Call.TestReplicationLogin}, on connections of its own. Each test leaves lines in the master's
-     * error log, so a success is reused for an hour, and a failure for five minutes, unless the login or the replica's
-     * accounts have changed.
+     * error log, so its result is reused until the login or the replica's accounts change. A failure is tested again
+     * after five minutes. A success is tested again after an hour if a password or a certificate can expire.
      */
     public Outcome<String> testReplicationLogin(String alias, HostPort master, HostPort replica) {
         ReplicationLogin login = replication.apply(alias);
@@ -221,10 +240,10 @@ public final class AdminConnections implements AutoCloseable {
         return withoutLock(replica, source -> () -> {
             SourceTls tls = SourceTls.of(source.status());
             LoginTest.Input input = new LoginTest.Input(master, replica, login, tls, source.accountsVersion());
-            LoginTest last = loginTests.get(alias);
-            if (last == null || !last.holdsFor(input)) {
-                last = new LoginTest(input, runLoginTest(input), System.nanoTime());
-                loginTests.put(alias, last);
+            LoginTest last = loginTests.get(replica);
+            if (last == null || !last.holdsFor(input, nanoTime.getAsLong(), source)) {
+                last = new LoginTest(input, runLoginTest(input), nanoTime.getAsLong());
+                loginTests.put(replica, last);
             }
             if (last.test().result() == ReplicationTest.Result.NO_CONNECTION) {
                 throw new IOException(last.test().message());

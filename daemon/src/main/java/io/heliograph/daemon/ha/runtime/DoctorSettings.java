@@ -4,6 +4,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.OptionFile;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.LoginCheck;
+import io.heliograph.daemon.db.client.ServerRequest;
 import io.heliograph.daemon.ha.model.Checklist.Need;
 import io.heliograph.daemon.ha.model.Checklist.State;
 import io.heliograph.daemon.ha.runtime.Doctor.User;
@@ -56,6 +57,7 @@ final class DoctorSettings {
             }
             exam.optionFiles.put(server, OptionFile.of(status, source, allowsNoDataLoss, isPromotable, runsEvents));
             checkSettings(server, status, isPromotable);
+            checkAdminPort(server, status.flavor().adminPortOption());
 
             // the preflight checks report only that such a server does not replicate
             GtidSet errant = divergence.extraOn(server);
@@ -67,6 +69,20 @@ final class DoctorSettings {
                         "has errant transactions: " + errant + "; save them, then rebuild the server");
             }
             exam.needs(server).flushCommits = (isPromotable || server.equals(exam.master)) && !status.flushesCommits();
+        }
+    }
+
+    /** The option file omits this option, because a port that is in use would keep the server from starting. */
+    private void checkAdminPort(HostPort server, OptionFile.Option option) {
+        if (!ServerRequest.outcomeOf(connections.get(server)::hasAdminPort)
+                .result()
+                .orElse(true)) {
+            exam.add(
+                    server,
+                    Need.MONITORING,
+                    State.WARNING,
+                    "has no port for administrators, so you can be locked out at max_connections; add " + option.name()
+                            + " = " + option.value() + " to its option file, and restart it");
         }
     }
 

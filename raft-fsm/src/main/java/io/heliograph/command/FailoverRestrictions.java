@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Temporary restrictions on the automatic failover of a cluster. Each one expires by itself, and configuring the
- * cluster ends none. Times are in milliseconds since 1970, by the clock of the node that proposed the command.
+ * cluster ends only the maintenance of a server that it removes. Times are in milliseconds since 1970, by the clock of
+ * the node that proposed the command.
  *
  * @param pauses at most one for each server and one for the cluster; sorted
  * @param cooldownUntil end of the cooldown after the last automatic failover; 0 if there was none, or an operator
@@ -39,6 +40,15 @@ public record FailoverRestrictions(List<Pause> pauses, long cooldownUntil) {
         return new FailoverRestrictions(
                 Stream.concat(others, Stream.of(next))
                         .filter(each -> each.until() > now)
+                        .toList(),
+                cooldownUntil);
+    }
+
+    /** Drops the maintenance of every other server. */
+    public FailoverRestrictions retaining(List<HostPort> monitored) {
+        return new FailoverRestrictions(
+                pauses.stream()
+                        .filter(each -> each.server() == null || monitored.contains(each.server()))
                         .toList(),
                 cooldownUntil);
     }

@@ -87,7 +87,8 @@ final class ClusterCommands {
     private static RegisteredCluster configured(RegisteredCluster cluster, ClusterSettings settings) {
         return cluster.withMonitoring(monitoring(cluster, settings))
                 .withPolicy(settings.policy())
-                .withRoles(roles(cluster, settings));
+                .withRoles(roles(cluster, settings))
+                .withRestrictions(cluster.restrictions().retaining(settings.servers()));
     }
 
     /** Applies the settings, and keeps the eligibility and identity of the servers that stay. */

@@ -69,7 +69,8 @@ final class ApplyCommand extends ClientCommand {
 
     @Option(
             names = "--force",
-            description = "Enable automatic failover despite the problems that are marked with --force.")
+            description =
+                    "Enable automatic failover, or remove a server, despite the problems that are marked with --force.")
     boolean force;
 
     /** The items of {@link #DECLARATIONS}, by alias. */
@@ -256,7 +257,7 @@ final class ApplyCommand extends ClientCommand {
                             + alias);
         }
         if (!dryRun) {
-            send(api, "DELETE", ClusterCommand.path(alias), "");
+            addChangesAndWarnings(send(api, "DELETE", ClusterCommand.path(alias), ""), report);
         }
         report.put("result", "removed");
     }

@@ -34,7 +34,10 @@ final class ClusterConfigureCommand extends WriteCommand {
             description = "Monitor this server, or declare its data centre; @none clears the declaration.")
     List<String> servers = List.of();
 
-    @Option(names = "--remove-server", paramLabel = "SERVER", description = "Stop monitoring this server.")
+    @Option(
+            names = "--remove-server",
+            paramLabel = "SERVER",
+            description = "Stop monitoring this server, after it has left the semi-sync set.")
     List<String> removeServers = List.of();
 
     @Option(
@@ -128,7 +131,8 @@ final class ClusterConfigureCommand extends WriteCommand {
 
     @Option(
             names = "--force",
-            description = "Enable automatic failover despite the problems that are marked with --force.")
+            description =
+                    "Enable automatic failover, or remove a server, despite the problems that are marked with --force.")
     boolean force;
 
     @Override

@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -593,5 +594,34 @@ class ApplyCommandTest {
         expectFailed(apply("other: {}", "--prune", "--dry-run"), "heliograph cluster remove orders");
         expectFailed(apply("other: {}", "--prune"), "heliograph cluster remove orders");
         assertThat(clusters().all()).hasSize(1);
+    }
+
+    @Test
+    void when_a_dry_run_would_enable_semi_sync_then_it_names_the_round_trip_of_each_commit() {
+        addOrders();
+        String settings = "servers: [db1:3306@dc1, db2:3306@dc2, db3:3306], auto-failover: true";
+
+        assertThat(apply("orders: {" + settings + "}", "--dry-run").out())
+                .contains("each commit: from db1:3306 in dc1 to the nearest of db2:3306 in dc2, db3:3306");
+        assertThat(apply("orders: {" + settings + ", max-data-loss: 5s}", "--dry-run")
+                        .out())
+                .contains("would be changed")
+                .doesNotContain("semi-sync");
+    }
+
+    @Test
+    void when_a_cluster_with_semi_sync_is_given_up_in_any_way_then_the_response_says_what_stays_on_its_servers() {
+        List<Supplier<String>> ways = List.of(
+                () -> apply("orders: {}", "--dry-run").err(),
+                () -> apply("next: {}", "--prune").err(),
+                () -> node.client.get("/api/forget-cluster/orders").body(),
+                () -> apply("orders: {}").err());
+        for (Supplier<String> way : ways) {
+            addOrders();
+            node.setPolicy(FailoverPolicy.lossless(new SemiSync(List.of(DB1, DB2), 1, 1), List.of()));
+
+            assertThat(way.get())
+                    .contains("rpl_semi_sync_master_enabled = 0", "the replicas keep their semi-sync ACKs");
+        }
     }
 }

@@ -412,7 +412,17 @@ class DoctorIT {
     private void awaitNothingMissing() {
         await("the checklist").atMost(Patience.seconds(30)).untilAsserted(() -> {
             JsonNode checklist = checklist();
-            assertThat(checklist.findValuesAsText("state")).as("%s", checklist).containsOnly("ok", "automatic");
+            assertThat(checklist.toString().contains("round trip to each commit"))
+                    .as("the cost of semi-sync, until it is on")
+                    .isEqualTo(checklist.toString().contains("can be enabled"));
+            // the operator chooses the administrative port, so no script opens it
+            assertThat(checklist.findParents("state"))
+                    .as("%s", checklist)
+                    .filteredOn(check -> !List.of("ok", "automatic")
+                            .contains(check.path("state").asText()))
+                    .hasSameSizeAs(checklist.path("servers"))
+                    .allMatch(
+                            check -> check.path("message").asText().matches(".* add (extra_port|admin_address) = .*"));
             assertThat(checklist.path("servers")).allSatisfy(server -> {
                 assertThat(server.path("accounts")).isEmpty();
                 assertThat(server.path("semiSyncPlugins")).isEmpty();

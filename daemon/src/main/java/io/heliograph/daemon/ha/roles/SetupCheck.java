@@ -11,6 +11,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
+import io.heliograph.daemon.ha.explain.SetupText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -23,6 +24,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -208,6 +210,19 @@ public final class SetupCheck {
     /** What the operator should know, although the settings are accepted; one line each. */
     public List<String> warnings() {
         return List.copyOf(warnings);
+    }
+
+    /**
+     * What semi-sync adds to each commit, as one line; empty unless the settings turn lossless automatic failover on.
+     */
+    public Optional<String> commitCost() {
+        return ackCount() == 0 || cluster.policy().isLossless()
+                ? Optional.empty()
+                : Optional.of(SetupText.commitCost(
+                        master,
+                        ackReplicas.stream().filter(this::maySendAcks).toList(),
+                        requiredAcks(),
+                        next.placement()));
     }
 
     /** The policy to commit. */

@@ -9,11 +9,14 @@ import io.heliograph.daemon.ha.model.Checklist.Need;
 import io.heliograph.daemon.ha.model.Checklist.State;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.plan.Request;
+import io.heliograph.daemon.ha.roles.SetupCheck;
 import io.heliograph.daemon.ha.runtime.Doctor.Origin;
 import io.heliograph.daemon.ha.topology.Prerequisites;
 import io.heliograph.daemon.ha.topology.Prerequisites.Violation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 
 /** Lists what the controller's own checks say about a switchover and automatic failover. */
@@ -47,7 +50,8 @@ final class DoctorOperations {
         ReparentPlanner.Plan plan = planner.plan(exam.cluster, Request.switchover(null, Set.of(), ""), allowedUsers);
         exam.conclude(Need.SWITCHOVER, plan.blockers(), "no blocker; would promote " + plan.candidate());
         List<Blocker> problems = new ArrayList<>();
-        planner.checkAutoFailover(exam.cluster, connections, problems).forEach((server, variables) -> {
+        Optional<SetupCheck> setup = planner.checkAutoFailover(exam.cluster, connections, problems);
+        setup.map(SetupCheck::missingSettings).orElse(Map.of()).forEach((server, variables) -> {
             // the leader has not been able to set them
             if (exam.cluster.policy().isAutomatic()) {
                 exam.add(server, Need.AUTO_FAILOVER, State.WARNING, "should have " + variables);
@@ -60,6 +64,8 @@ final class DoctorOperations {
                 : "apply the file with auto-failover: true";
         exam.conclude(
                 Need.AUTO_FAILOVER, problems, exam.cluster.policy().isAutomatic() ? "on" : "can be enabled: " + enable);
+        setup.flatMap(SetupCheck::commitCost)
+                .ifPresent(cost -> exam.add(exam.master, Need.AUTO_FAILOVER, State.AUTOMATIC, cost));
         Readiness readiness = exam.cluster.policy().isAutomatic()
                 ? controller.assess(exam.cluster.alias()).orElse(null)
                 : null;

@@ -241,6 +241,12 @@ public final class ReparentPlanner {
         });
     }
 
+    private ClusterView readWithoutPrerequisites(RegisteredCluster cluster) {
+        try (PreflightServers servers = connect(cluster, false)) {
+            return view(cluster, servers);
+        }
+    }
+
     private <T> Optional<T> withServers(RegisteredCluster cluster, Function<PreflightServers, T> reader) {
         if (probe == null
                 || replication.apply(cluster.alias()) == null
@@ -308,7 +314,9 @@ public final class ReparentPlanner {
             List<Blocker> blockers = new ArrayList<>();
             SetupCheck setup = checkFailover(cluster, planned, next, isForced, servers, blockers);
             blockers.forEach(blocker -> problems.add(blocker.text()));
-            return setup == null || !problems.isEmpty() ? unmet : setUp(cluster, planned, next, setup, writes);
+            return setup == null || !problems.isEmpty()
+                    ? unmet
+                    : setUp(cluster, planned, next, setup, isForced, writes);
         } catch (ServerError | IOException e) {
             problems.add("a query failed during the checks: " + e.getMessage());
             return unmet;
@@ -318,17 +326,17 @@ public final class ReparentPlanner {
     /**
      * Runs the checks of {@link #enableAutoFailover} with a monitored cluster's current settings, and nothing else.
      *
-     * @return the dynamic variables that it would set, by server
+     * @return empty if the master cannot be checked
      */
-    Map<HostPort, String> checkAutoFailover(
+    Optional<SetupCheck> checkAutoFailover(
             RegisteredCluster cluster, PreflightServers servers, List<Blocker> problems) {
         ClusterSettings settings = cluster.settings().orElseThrow();
         try {
             SetupCheck setup = checkFailover(cluster, planned(cluster, settings), settings, false, servers, problems);
-            return setup == null ? Map.of() : setup.missingSettings();
+            return Optional.ofNullable(setup);
         } catch (ServerError | IOException e) {
             problems.add(new Blocker(Kind.PROBE_FAILED, "a query failed during the checks: " + e.getMessage()));
-            return Map.of();
+            return Optional.empty();
         }
     }
 
@@ -442,8 +450,10 @@ public final class ReparentPlanner {
             RegisteredCluster planned,
             ClusterSettings next,
             SetupCheck check,
+            boolean isForced,
             WriteService writes) {
-        WriteOutcome outcome = writes.configure(cluster, next.withPolicy(check.policy()));
+        WriteOutcome outcome = new ServerRemoval(cluster, next.withPolicy(check.policy()), state, writes)
+                .commit(this::readWithoutPrerequisites, isForced);
         if (!(outcome instanceof WriteOutcome.Committed done)) {
             return outcome;
         }
@@ -466,7 +476,7 @@ public final class ReparentPlanner {
         if (isFirst) {
             awaitReadiness(cluster.alias(), end);
         }
-        List<String> changes = new ArrayList<>();
+        List<String> changes = new ArrayList<>(done.serverChanges());
         List<String> warnings = new ArrayList<>(check.warnings());
         missing.forEach((server, settings) -> warnings.add(
                 check.needsManualSetup(server)
@@ -480,6 +490,7 @@ public final class ReparentPlanner {
                 changes.add(server + ": set " + before.get(server));
             }
         }
+        check.commitCost().ifPresent(changes::add);
         return done.withServerChanges(changes).with(warnings);
     }
 

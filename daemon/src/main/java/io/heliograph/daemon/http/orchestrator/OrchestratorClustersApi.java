@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.ha.explain.SetupText;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.ReparentPlanner;
@@ -30,6 +31,7 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -248,8 +250,12 @@ public record OrchestratorClustersApi(
 
     private ApiResponse forget(ApiRequest request) {
         String hint = request.path("hint");
-        WriteOutcome outcome =
-                handler.commit(request, () -> writes.append(new Command.RemoveCluster(writes.aliasOfHint(hint))));
+        List<String> lines = new ArrayList<>(List.of("Cluster forgotten: " + hint));
+        WriteOutcome outcome = handler.commit(request, () -> {
+            String alias = writes.aliasOfHint(hint);
+            node.state().clusters().get(alias).ifPresent(cluster -> lines.addAll(SetupText.leftovers(cluster, null)));
+            return writes.append(new Command.RemoveCluster(alias));
+        });
         if (outcome instanceof WriteOutcome.Refused refused
                 && refused.reason() == CommandResult.Reason.UNKNOWN_CLUSTER
                 && clusterOf(hint).isPresent()) {
@@ -257,7 +263,7 @@ public record OrchestratorClustersApi(
                     hint + " is not a master; name the cluster by its alias, or, to forget only this server, "
                             + OrchestratorReplacements.adviceFor("forget"));
         }
-        return written(outcome, hint, "Cluster forgotten: " + hint);
+        return written(outcome, hint, String.join("; ", lines));
     }
 
     /**

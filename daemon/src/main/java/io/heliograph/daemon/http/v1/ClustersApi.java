@@ -151,6 +151,7 @@ public record ClustersApi(
         Command command = Fields.queryFlag(request, "deleteKeys")
                 ? new Command.DeleteCluster(alias)
                 : new Command.RemoveCluster(alias);
-        return writes.write(request, () -> service.append(command));
+        RegisteredCluster before = node.state().clusters().get(alias).orElse(null);
+        return writes.write(request, () -> SettingsApi.warnOfLeftovers(before, null, service.append(command)));
     }
 }

@@ -6,6 +6,7 @@ import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.ha.explain.SetupText;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
@@ -125,8 +126,7 @@ public record DeclarationsApi(
             throw new HttpProblem(ProblemKind.FULL, MAX_WAITING + " clusters wait for their first master already");
         }
         if (isDryRun) {
-            return CompletableFuture.completedFuture(
-                    ApiResponse.ok(Json.object().put("master", Objects.toString(master, null))));
+            return CompletableFuture.completedFuture(ApiResponse.ok(preview(known, declared, master)));
         }
         return writes.write(request, write)
                 .thenApply(response -> response.withField(
@@ -136,6 +136,26 @@ public record DeclarationsApi(
                                 .get(alias)
                                 .map(each -> each.master().address().toString())
                                 .orElse(null))));
+    }
+
+    /** The response to a dry run. It reads no server, and so assumes one ACK for each commit, from any replica. */
+    private static ObjectNode preview(
+            @Nullable RegisteredCluster known, @Nullable ClusterSettings declared, @Nullable HostPort master) {
+        ObjectNode json = Json.object().put("master", Objects.toString(master, null));
+        boolean wasLossless = known != null && known.policy().isLossless();
+        if (master != null
+                && declared != null
+                && declared.policy().isAutomatic()
+                && !declared.policy().isAsynchronous()
+                && !wasLossless) {
+            json.putArray("serverChanges")
+                    .add(SetupText.commitCost(master, declared.servers(), 1, declared.placement()));
+        }
+        if (known != null) {
+            SetupText.leftovers(known, declared)
+                    .forEach(line -> json.withArrayProperty("warnings").add(line));
+        }
+        return json;
     }
 
     /**

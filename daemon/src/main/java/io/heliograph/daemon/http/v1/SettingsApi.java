@@ -7,7 +7,7 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.config.Suggestion;
 import io.heliograph.daemon.ha.explain.Commands;
-import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.SetupText;
 import io.heliograph.daemon.ha.model.Checklist;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -222,7 +222,7 @@ public record SettingsApi(
         ClusterSettings current = cluster.settings().orElse(null);
         ClusterSettings next = patch.applyTo(current, cluster.master().address());
         if (next == null) {
-            return warnOfSemiSync(cluster, service.configure(cluster, null));
+            return warnOfLeftovers(cluster, null, service.configure(cluster, null));
         }
         checkHooks(cluster.policy(), next.policy());
         boolean hasSameServers = current != null
@@ -237,7 +237,7 @@ public record SettingsApi(
         WriteOutcome outcome = next.policy().isAutomatic() && !isVerified
                 ? enableAutoFailover(cluster, next, patch.isForced())
                 : service.configure(cluster, next);
-        outcome = next.policy().isLossless() ? outcome : warnOfSemiSync(cluster, outcome);
+        outcome = warnOfLeftovers(cluster, next, outcome);
         outcome = next.policy().isAutoRebuild() && !cluster.policy().isAutoRebuild()
                 ? warnOfRebuildNeeds(cluster.alias(), outcome)
                 : outcome;
@@ -303,11 +303,11 @@ public record SettingsApi(
                         .toList());
     }
 
-    /** Without lossless automatic failover, the leader no longer enables the ACKs of a restarted replica. */
-    private static WriteOutcome warnOfSemiSync(RegisteredCluster before, WriteOutcome outcome) {
-        return before.policy().isLossless() && outcome instanceof WriteOutcome.Committed done
-                ? done.with(List.of(ConditionText.semiSyncLeftOn(
-                        before.alias(), before.master().address())))
+    /** @param next null if the cluster is removed, or no longer monitored */
+    static WriteOutcome warnOfLeftovers(
+            @Nullable RegisteredCluster before, @Nullable ClusterSettings next, WriteOutcome outcome) {
+        return before != null && outcome instanceof WriteOutcome.Committed done
+                ? done.with(SetupText.leftovers(before, next))
                 : outcome;
     }
 

@@ -206,8 +206,8 @@ paths:
               additionalProperties: false
       responses:
         "200":
-          description: Committed; after a dry run, only the master.
-          content: { application/json: { schema: { oneOf: [{ $ref: "#/components/schemas/Written" }, { type: object, properties: { master: { type: [string, "null"] } }, required: [master], additionalProperties: false }] } } }
+          description: Committed; after a dry run, the master, the cost of semi-sync, and what would stay on the servers.
+          content: { application/json: { schema: { oneOf: [{ $ref: "#/components/schemas/Written" }, { type: object, properties: { master: { type: [string, "null"] }, serverChanges: { type: array, items: { type: string } }, warnings: { type: array, items: { type: string } } }, required: [master], additionalProperties: false }] } } }
         "202": { description: "Committed, but not delivered to the requested stores before the timeout.", content: { application/json: { schema: { $ref: "#/components/schemas/Written" } } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/clusters/{alias}/master:
@@ -932,7 +932,7 @@ components:
         delivered: { type: object, additionalProperties: { $ref: "#/components/schemas/StoreFlags" } }
         unreachable: { type: array, items: { type: string } }
         warnings: { type: array, items: { type: string } }
-        serverChanges: { description: "After enabling automatic failover: what was set on the database servers, one line for each step.", type: array, items: { type: string } }
+        serverChanges: { description: "With automatic failover: what was set on the database servers, and what semi-sync adds to each commit; one line each.", type: array, items: { type: string } }
         cluster: { description: "After adding, configuring, acknowledging, pausing or resuming: the resulting state.", $ref: "#/components/schemas/Cluster" }
         master: { description: "After a declaration; null while the cluster waits for its first master.", type: [string, "null"] }
         released: { description: The clusters whose failovers were released., type: array, items: { type: string } }

@@ -446,7 +446,8 @@ class ReparentPlannerTest {
                 .isInstanceOfSatisfying(
                         WriteOutcome.Committed.class,
                         done -> assertThat(done.serverChanges())
-                                .hasSize(3)
+                                .hasSize(4)
+                                .anyMatch(line -> line.startsWith("semi-sync adds a round trip to each commit"))
                                 .contains(
                                         two.address()
                                                 + ": set rpl_semi_sync_slave_enabled = 1, slave_net_timeout = 4, master_heartbeat_period = 0.25, master_connect_retry = 1"));
@@ -600,6 +601,8 @@ class ReparentPlannerTest {
                 node.controller.planner().enableAutoFailover(cluster(), next, false, node.masters, new ArrayList<>());
 
         assertThat(outcome).isInstanceOfSatisfying(WriteOutcome.Committed.class, done -> assertThat(done.warnings())
+                .filteredOn(warning ->
+                        !warning.startsWith(three.address() + " may still send")) // unless it has left the set
                 .singleElement()
                 .asString()
                 .contains("to stay protected after a failover"));

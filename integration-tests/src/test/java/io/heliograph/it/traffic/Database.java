@@ -179,8 +179,6 @@ abstract sealed class Database {
 
     abstract String waitFunction();
 
-    abstract void resetBinaryLogs() throws SQLException;
-
     /** The GTIDs in the binary log. */
     abstract String executed() throws SQLException;
 
@@ -247,11 +245,6 @@ abstract sealed class Database {
         @Override
         List<String> dumpCommand() {
             return List.of("mariadb-dump", "--no-defaults", "--master-data=2");
-        }
-
-        @Override
-        void resetBinaryLogs() throws SQLException {
-            run("reset master");
         }
 
         @Override
@@ -374,11 +367,6 @@ abstract sealed class Database {
         @Override
         List<String> dumpCommand() {
             return List.of(MySqlServer.dumpProgram().toString(), "--no-defaults", "--source-data=2");
-        }
-
-        @Override
-        void resetBinaryLogs() throws SQLException {
-            run(release.resetBinaryLogs());
         }
 
         /** At MariaDB's rate, the replicas fall behind on a busy machine, and switchovers are refused. */

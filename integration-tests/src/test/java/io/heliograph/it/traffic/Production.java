@@ -86,6 +86,7 @@ final class Production implements AutoCloseable {
         this.sysbench = sysbench;
         this.isSemiSync = isSemiSync;
         master = Operator.startReplication(centres);
+        TrafficRun.awaitReplicas(centres, master);
         heliograph.startWithRecommendedPrivileges(master);
         heliograph.disableCooldown();
         clients = centres.stream().collect(Collectors.toMap(Function.identity(), Application::beside));
@@ -105,7 +106,8 @@ final class Production implements AutoCloseable {
                 run(step);
             }
         } catch (ConditionTimeoutException | IllegalStateException | SQLException e) {
-            close(); System.out.println(heliograph.statusAndTimelines());
+            close();
+            System.out.println(heliograph.statusAndTimelines());
             System.out.println("problem: " + e.getMessage());
             return false;
         }
@@ -328,9 +330,10 @@ final class Production implements AutoCloseable {
     private void awaitHealth() throws SQLException {
         TrafficRun.awaitReplicas(centres, master);
         awaitWarmUp();
-        await(
-                "a healthy cluster",
-                () -> conditions.isQuietFor(QUIET_PERIOD)
+        Awaitility.await("a healthy cluster")
+                .pollDelay(QUIET_PERIOD)
+                .atMost(TIMEOUT)
+                .until(() -> conditions.isQuietFor(QUIET_PERIOD)
                         && (isSemiSync ? heliograph.isFullyRedundant(master) : heliograph.isSettled(master)));
     }
 

@@ -30,22 +30,12 @@ final class Sysbench implements AutoCloseable {
     private final int rowsPerTable;
     private @Nullable ProcessHost process;
 
-    /** Creates the same tables on all servers, before replication starts. That is faster than replicating them. */
-    Sysbench(List<DataCentre> centres, int rows) throws SQLException {
+    /** Creates and fills the tables. */
+    Sysbench(Database master, int rows) throws SQLException {
         rowsPerTable = rows / TABLES.size();
-        for (DataCentre centre : centres) {
-            centre.run("grant update, delete on heliograph.* to " + DataCentre.APPLICATION + "@'%'");
-            Database database = centre.database();
-            Commands.run(command(
-                    database,
-                    database.user,
-                    database.password,
-                    "--tables=" + TABLES.size(),
-                    "--rand-seed=1",
-                    Load.USUAL.script(),
-                    "prepare"));
-            database.resetBinaryLogs();
-        }
+        master.run("grant update, delete on heliograph.* to " + DataCentre.APPLICATION + "@'%'");
+        Commands.run(command(
+                master, master.user, master.password, "--tables=" + TABLES.size(), Load.USUAL.script(), "prepare"));
     }
 
     /** Replaces the running load. The new one ends by itself when its server becomes read-only, or dies. */

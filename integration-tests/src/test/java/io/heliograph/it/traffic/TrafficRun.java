@@ -92,7 +92,8 @@ public final class TrafficRun {
     private static boolean runProduction(
             Map<String, String> options, boolean isSemiSync, List<DataCentre> centres, List<AutoCloseable> parts)
             throws Exception {
-        Sysbench sysbench = new Sysbench(centres, Integer.parseInt(options.get("--rows")));
+        // before replication starts, so that no commit waits for an ACK
+        Sysbench sysbench = new Sysbench(centres.get(0).database(), Integer.parseInt(options.get("--rows")));
         parts.add(sysbench);
         HeliographPractice heliograph =
                 new HeliographPractice(centres, false, !isSemiSync, true, !isSemiSync, null, Map.of());

@@ -116,8 +116,9 @@ public final class Transitions {
         return master.isReachable() && master.ageMillis() + MAX_PROBE_DELAY.toMillis() <= changed.sinceMillis();
     }
 
+    /** Includes MariaDB's state "Preparing", which lasts for several round trips after the login. */
     private static boolean isConnecting(ProbeResult replica) {
-        return Replicas.isReceiverStarted(replica) && !replica.isConnected();
+        return Replicas.isReceiverStarted(replica) && !replica.receiving();
     }
 
     private static boolean hasOlderProbe(List<Map<HostPort, ProbeResult>> reports, HostPort server, Duration age) {

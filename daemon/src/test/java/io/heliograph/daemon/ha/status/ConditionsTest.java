@@ -9,13 +9,18 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
 import io.heliograph.command.Verdict;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
@@ -187,5 +192,41 @@ class ConditionsTest {
                 .extracting(ActiveCondition::kind)
                 .containsExactly(Condition.SWITCHOVER_RUNNING);
         assertThat(status(diverged, diagnosis, READY, 0).condition()).isEqualTo(Condition.ERRANT_TRANSACTIONS);
+    }
+
+    @Test
+    void when_a_restarted_mariadb_receiver_is_still_preparing_then_its_transition_lasts() {
+        RegisteredCluster idle = cluster(DB1, AUTOMATIC, null);
+        RegisteredCluster restarting = idle.withRoles(idle.roles().with(DB2, its -> its.withStartsReceiver(true)));
+        Moment now = new Moment(0);
+        Transitions transitions = new Transitions();
+        transitions.update(idle, restarting, now);
+        transitions.update(restarting, idle, now);
+        // it reports a position in the binary log, but does not receive yet
+        ServerStatus preparing = new ServerStatus(
+                "0-2",
+                "",
+                0,
+                0,
+                GtidSet.NONE,
+                GtidSet.NONE,
+                "bin.0000014",
+                -1,
+                false,
+                List.of(ServerStatus.Source.of("", "db1", 3306, false)),
+                List.of(),
+                List.of(),
+                List.of(),
+                Map.of(),
+                null,
+                Map.of());
+        Map<HostPort, ProbeResult> report =
+                Map.of(DB2, ProbeResult.reachable(false, DB1, false).withStatus(preparing));
+        ClusterView view = ClusterView.of(ClusterView.Basis.MAJORITY, idle.servers(), report);
+
+        Diagnosis diagnosis =
+                transitions.addTo(Diagnosis.of(idle, Condition.NONE), new Sample<>(view, now, now), List.of(report));
+
+        assertThat(diagnosis.inTransition()).containsExactly(DB2);
     }
 }

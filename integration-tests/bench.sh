@@ -6,7 +6,8 @@
 #   --clusters N,M   publish N clusters of five keys, then M; 1000,10000 by default
 #   --publishes N    time N single publishes; 200 by default
 #   --parts P,…      "single" publishes, "mass" for 1,000 at once, "detected" for promotions without a hook,
-#                    "monitoring" for the CPU time of probes, "failovers" for 1,000 automatic ones at once, "capacity" for
+#                    "monitoring" for the CPU time of probes, "failovers" for 100 and 1,000 automatic ones at once,
+#                    "work" for the round trips, logins and log entries of single operations, "capacity" for
 #                    false conditions with M monitored clusters, "growth" for groups of 100 clusters up to M,
 #                    "etcd" and "kubernetes" for these stores; default: the first three
 #   --former COMMIT  also build this commit, run its own benchmark, and print its figures beside the others
@@ -39,7 +40,7 @@ while [ $# -gt 0 ]; do
     --former) [ $# -ge 2 ] || fail "$1 needs a value"; former="$2"; shift ;;
     --no-build) build=no ;;
     -h | --help)
-      sed -n '2,16s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
+      sed -n '2,17s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
       exit 0
       ;;
     *) fail "unknown argument $1; see --help" ;;
@@ -49,8 +50,8 @@ done
 [[ "$clusters" =~ ^[0-9]{1,6},[0-9]{1,6}$ ]] || fail "--clusters must be two numbers separated by a comma, not '$clusters'"
 [[ "$publishes" =~ ^[1-9][0-9]{0,4}$ ]] || fail "--publishes must be a number, not '$publishes'"
 
-[[ "$parts," =~ ^((single|mass|detected|monitoring|failovers|capacity|growth|etcd|kubernetes),)+$ ]] ||
-  fail "--parts must be single, mass, detected, monitoring, failovers, capacity, growth, etcd or kubernetes, not '$parts'"
+[[ "$parts," =~ ^((single|mass|detected|monitoring|failovers|work|capacity|growth|etcd|kubernetes),)+$ ]] ||
+  fail "--parts must be single, mass, detected, monitoring, failovers, work, capacity, growth, etcd or kubernetes, not '$parts'"
 [ -z "$former" ] || git -C "$root" cat-file -e "$former^{commit}" 2>/dev/null || fail "--former must be a commit, not '$former'"
 
 # shellcheck source=build-runner.sh
@@ -99,6 +100,12 @@ if ! grep -q -e --publishes "$former_bench"; then
   option=--failovers renamed='s/failovers/publishes/; s/failover/publish/'
   parts="$(tr , '\n' <<<"$parts" | grep -vxE 'failovers|capacity' | paste -sd ,)"
 fi
+grep -q '"work"' "$former_bench" || parts="$(tr , '\n' <<<"$parts" | grep -vx work | paste -sd ,)"
 "$former_bench" --clusters "$clusters" "$option" "$publishes" --parts "$parts" |
   sed "1s/Heliograph/former build/; $renamed" >"$work/former.md" || exit
+
+# An older benchmark fails over only one number of clusters in a run.
+if [[ ",$parts," = *,failovers,* ]] && grep -q '^| 100 automatic' "$work/now.md" && ! grep -q '^| 100 automatic' "$work/former.md"; then
+  "$former_bench" --clusters 100,100 --parts failovers --no-build | tail -n +3 >>"$work/former.md" || exit
+fi
 join_tables "$work/now.md" "$work/former.md"

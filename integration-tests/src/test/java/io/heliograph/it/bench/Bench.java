@@ -81,7 +81,8 @@ public final class Bench implements AutoCloseable {
     /**
      * @param arguments two numbers of clusters to publish (the second only if it is higher), the number of single
      *     publishes, and the parts to measure, separated by commas: {@code single}, {@code mass}, {@code detected},
-     *     {@code monitoring}, {@code failovers}, {@code capacity}, {@code growth}, {@code etcd}, {@code kubernetes}
+     *     {@code monitoring}, {@code failovers}, {@code work}, {@code capacity}, {@code growth}, {@code etcd},
+     *     {@code kubernetes}
      */
     public static void main(String[] arguments) throws Exception {
         int[] counts = Integer.parseInt(arguments[0]) < Integer.parseInt(arguments[1])
@@ -110,12 +111,22 @@ public final class Bench implements AutoCloseable {
         if (parts.contains("detected") || parts.contains("monitoring")) {
             measureMonitored(report, Math.min(most, MASS), parts);
         }
+        if (parts.contains("work")) {
+            try (MonitoringBench bench = new MonitoringBench(report, 1)) {
+                bench.measureWork();
+            }
+        }
         if (parts.contains("failovers")) {
-            try (MonitoringBench bench = new MonitoringBench(report, Math.min(most, MASS))) {
-                report.add(
-                        "first `heliograph apply` of " + Math.min(most, MASS) + " clusters with automatic failover",
-                        bench.apply(true));
-                bench.measureFailovers();
+            for (int count : IntStream.of(MASS / 10, MASS)
+                    .map(size -> Math.min(most, size))
+                    .distinct()
+                    .toArray()) {
+                try (MonitoringBench bench = new MonitoringBench(report, count)) {
+                    report.add(
+                            "first `heliograph apply` of " + count + " clusters with automatic failover",
+                            bench.apply(true));
+                    bench.measureFailovers();
+                }
             }
         }
         if (parts.contains("capacity")) {

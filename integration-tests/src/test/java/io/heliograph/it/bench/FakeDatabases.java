@@ -97,10 +97,14 @@ final class FakeDatabases implements AutoCloseable {
      * Linux has one such clock for all processes.
      */
     long[] acceptingNanos() {
-        LongStream all = order(Order.REPORT, 0, Integer.MAX_VALUE).stream()
+        return numbers(Order.REPORT).filter(nanos -> nanos != 0).sorted().toArray();
+    }
+
+    /** The response of each cluster to an order that returns a number. */
+    LongStream numbers(Order order) {
+        return order(order, 0, Integer.MAX_VALUE).stream()
                 .flatMap(line -> Arrays.stream(line.split(" ", -1)))
                 .mapToLong(Long::parseLong);
-        return all.filter(nanos -> nanos != 0).sorted().toArray();
     }
 
     Duration cpuTime() {

@@ -45,7 +45,11 @@ final class FakeServerHost {
         STOP_REPLICATION,
         START_REPLICATION,
         /** Responds with the {@link FakeServer#acceptingNanos} of each cluster's new master. */
-        REPORT
+        REPORT,
+        /** Responds with the number of logins to each cluster's servers so far, without those of probes. */
+        COUNT_LOGINS,
+        /** Likewise for round trips after the login. Statements that arrive together are one round trip. */
+        COUNT_ROUND_TRIPS
     }
 
     private final EventLoopGroup loop = new NioEventLoopGroup(1);
@@ -53,6 +57,10 @@ final class FakeServerHost {
 
     /** The port and the connections of each server; confined to the loop. */
     private final Map<FakeServer, Set<Channel>> channels = new HashMap<>();
+
+    // by cluster; confined to the loop
+    private final Map<Integer, Integer> logins = new HashMap<>();
+    private final Map<Integer, Integer> roundTrips = new HashMap<>();
 
     private FakeServerHost() {}
 
@@ -102,7 +110,7 @@ final class FakeServerHost {
                                 .addLast(
                                         new LengthFieldBasedFrameDecoder(
                                                 ByteOrder.LITTLE_ENDIAN, 1 << 20, 0, 3, 1, 0, true),
-                                        new Session(server));
+                                        new Session(cluster, server));
                     }
                 })
                 .bind(host, FakeServer.PORT)
@@ -123,6 +131,12 @@ final class FakeServerHost {
             }
             case STOP_REPLICATION, START_REPLICATION -> server(cluster, 3)
                     .setReplicating(order == Order.START_REPLICATION);
+            case COUNT_LOGINS -> {
+                return logins.getOrDefault(cluster, 0).toString();
+            }
+            case COUNT_ROUND_TRIPS -> {
+                return roundTrips.getOrDefault(cluster, 0).toString();
+            }
             case REPORT -> {
                 return Long.toString(Math.max(
                         server(cluster, 2).acceptingNanos(), server(cluster, 3).acceptingNanos()));
@@ -132,15 +146,22 @@ final class FakeServerHost {
     }
 
     /** Accepts any login. The packets are those of the MySQL source documentation, "Client/Server Protocol". */
-    private static final class Session extends SimpleChannelInboundHandler<ByteBuf> {
+    private final class Session extends SimpleChannelInboundHandler<ByteBuf> {
         private static final int HEADER_BYTES = 4;
         private static final int COM_QUERY = 3;
 
+        private final int cluster;
         private final FakeServer server;
         private boolean isLoggedIn;
+        private boolean hasStatement;
+
+        /** Only the admin user's sessions change their settings. */
+        private boolean isAdmin;
+
         private int sequence;
 
-        Session(FakeServer server) {
+        Session(int cluster, FakeServer server) {
+            this.cluster = cluster;
             this.server = server;
         }
 
@@ -165,8 +186,14 @@ final class FakeServerHost {
                 return;
             }
             int length = Math.min(MAX_STATEMENT, message.readableBytes() - HEADER_BYTES - 1);
-            Map<String, String> row =
-                    isLoggedIn ? server.execute(message.toString(HEADER_BYTES + 1, length, ISO_8859_1)) : null;
+            String sql = isLoggedIn ? message.toString(HEADER_BYTES + 1, length, ISO_8859_1) : "";
+            Map<String, String> row = isLoggedIn ? server.execute(sql) : null;
+            if (!isAdmin && sql.startsWith("set session")) {
+                isAdmin = true;
+                logins.merge(cluster, 1, Integer::sum);
+            }
+            // no client waits for its session settings
+            hasStatement |= isAdmin && !sql.startsWith("set session");
             sequence = isLoggedIn ? 1 : 2;
             isLoggedIn = true;
             ByteBuf out = client.alloc().buffer(row == null ? 16 : 1024);
@@ -180,6 +207,10 @@ final class FakeServerHost {
 
         @Override
         public void channelReadComplete(ChannelHandlerContext client) {
+            if (hasStatement) {
+                roundTrips.merge(cluster, 1, Integer::sum);
+                hasStatement = false;
+            }
             client.flush();
         }
 

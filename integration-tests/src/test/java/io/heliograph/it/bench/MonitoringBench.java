@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -26,6 +27,9 @@ final class MonitoringBench implements AutoCloseable {
 
     /** How long a failover tool needs to notice a dead master. */
     private static final Duration PROMOTION = Duration.ofSeconds(2);
+
+    /** In this time, an old master rejoins, and every node probes every server. */
+    private static final Duration SETTLING = Duration.ofSeconds(6);
 
     private static final int SOME_CLUSTERS_FAILED = 5;
     private static final int MAX_APPLY_RUNS = 5;
@@ -146,8 +150,45 @@ final class MonitoringBench implements AutoCloseable {
         report.add("… " + (count - single.length) + " at once", all, bench.rawPublish(count, Writes.KEYS));
     }
 
-    /** All masters die, and the nodes replace them. The clusters must have automatic failover. */
-    void measureFailovers() throws Exception {
+    /** What the nodes have asked of the servers and of the Raft log, without their probes. */
+    private record Work(long roundTrips, long logins, long logEntries) {
+        String since(Work before) {
+            return "%d round trips, %d logins, %d log entries"
+                    .formatted(roundTrips - before.roundTrips, logins - before.logins, logEntries - before.logEntries);
+        }
+    }
+
+    private Work work() {
+        return new Work(
+                databases.numbers(Order.COUNT_ROUND_TRIPS).sum(),
+                databases.numbers(Order.COUNT_LOGINS).sum(),
+                bench.leader().get("/v1/node").orThrow().findPath("commitIndex").asLong());
+    }
+
+    /** Counts the work of all nodes for one cluster, including the inspections that follow each operation. */
+    void measureWork() throws Exception {
+        countWork("one set-up of automatic failover", () -> apply(true));
+        for (int candidate : new int[] {2, 1}) {
+            countWork(candidate == 2 ? "one switchover, with its preflight checks" : "… and back", () -> bench.leader()
+                    .post("/v1/clusters/o0/switchover", Map.of("candidate", FakeDatabases.address(0, candidate)))
+                    .orThrow());
+        }
+        countWork("one automatic failover", () -> {
+            databases.order(Order.STOP_MASTER, 0, 1);
+            return secondsUntilPublished(System.nanoTime());
+        });
+    }
+
+    private void countWork(String title, Callable<?> operation) throws Exception {
+        progress(title);
+        Work before = work();
+        operation.call();
+        Thread.sleep(SETTLING.toMillis());
+        awaitProtected();
+        report.add(title, work().since(before));
+    }
+
+    private void awaitProtected() {
         HeliographNode leader = bench.leader();
         for (int i = 0; i < count; i++) {
             String cluster = "/v1/clusters/o" + i;
@@ -157,6 +198,11 @@ final class MonitoringBench implements AutoCloseable {
                     .until(() ->
                             leader.get(cluster).body().findPath("protected").asBoolean());
         }
+    }
+
+    /** All masters die, and the nodes replace them. The clusters must have automatic failover. */
+    void measureFailovers() throws Exception {
+        awaitProtected();
         Thread.sleep(REST.multipliedBy(2).toMillis());
         progress("all masters die");
         Duration nodes = bench.cpuOfNodes();

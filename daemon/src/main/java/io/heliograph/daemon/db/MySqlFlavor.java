@@ -10,6 +10,8 @@ import java.util.regex.Pattern;
 /** MySQL, and servers that are derived from it, such as Percona Server. */
 final class MySqlFlavor extends Flavor {
 
+    private static final Pattern WHITESPACE = Pattern.compile("\\s");
+
     /** Versions before 8.0.26, which introduced {@code log_replica_updates} and {@code replica_net_timeout}. */
     private static final Pattern TOO_OLD = Pattern.compile("[1-7]\\.|8\\.0\\.(1?\\d|2[0-5])\\b");
 
@@ -158,7 +160,7 @@ final class MySqlFlavor extends Flavor {
 
     @Override
     public GtidSet gtids(String text) {
-        return GtidSet.parse(text.replaceAll("\\s", ""));
+        return GtidSet.parse(WHITESPACE.matcher(text).replaceAll(""));
     }
 
     @Override

@@ -503,8 +503,8 @@ public final class DatabaseProbe implements AutoCloseable {
 
     /** The address of a host that this node connects to, or of an IP address. */
     private @Nullable InetAddress known(String host) {
-        InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
-        return literal == null ? addresses.get(host) : literal;
+        InetAddress address = addresses.get(host);
+        return address == null ? NetUtil.createInetAddressFromIpAddressString(host) : address;
     }
 
     /** Closes the connection to a server that is no longer monitored. */

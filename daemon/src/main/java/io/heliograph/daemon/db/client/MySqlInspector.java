@@ -92,6 +92,9 @@ public final class MySqlInspector implements AutoCloseable {
      */
     public synchronized ServerStatus statusWithBinlogFilters() throws ServerError, IOException {
         ServerStatus status = admin.status();
+        if (Filters.isBinaryLogKnown(status)) {
+            return status; // only a restart changes them
+        }
         try {
             admin.readBinlogFilters();
         } catch (ServerError | IOException e) {

@@ -71,13 +71,16 @@ final class Privileges {
      * active roles.
      */
     static List<String> missing(ServerSession session, List<String> needed) throws ServerError, IOException {
+        // most users have no role, and then one round trip is enough
+        var ownGrants = session.send("show grants");
         String roles = session.flavor().showsGrantsOfRoles()
                 ? "NONE"
                 : session.run("select current_role() as roles", TIMEOUT).get(0).getOrDefault("roles", "NONE");
         Set<String> granted = new HashSet<>();
         Set<String> revoked = new HashSet<>();
-        for (Map<String, String> row : session.run(
-                "show grants" + (roles.equals("NONE") ? "" : " for current_user() using " + roles), TIMEOUT)) {
+        for (Map<String, String> row : roles.equals("NONE")
+                ? session.await(ownGrants, TIMEOUT)
+                : session.run("show grants for current_user() using " + roles, TIMEOUT)) {
             for (String text : row.values()) {
                 Matcher grant = GRANT.matcher(text);
                 if (grant.matches()) {

@@ -152,13 +152,20 @@ final class TestChannel {
     }
 
     private void drop() throws ServerError, IOException {
-        for (String statement : removal(admin.flavor())) {
+        try {
+            sendRemoval();
+        } catch (IOException e) {
+            sendRemoval(); // the preflight test reconnects: the channel must not be left behind
+        }
+    }
+
+    private void sendRemoval() throws ServerError, IOException {
+        ServerSession session = admin.session();
+        for (var response : removal(admin.flavor()).stream().map(session::send).toList()) {
             try {
-                admin.run(statement);
+                session.await(response, AdminSession.TIMEOUT);
             } catch (ServerError e) {
                 // the channel does not exist
-            } catch (IOException e) {
-                admin.run(statement); // the preflight test reconnects: the channel must not be left behind
             }
         }
     }

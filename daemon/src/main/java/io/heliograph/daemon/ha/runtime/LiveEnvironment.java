@@ -153,8 +153,7 @@ final class LiveEnvironment implements AutoCloseable {
     }
 
     private boolean isManaged(HostPort server) {
-        return state.get().clusters().toReconcile().stream()
-                .anyMatch(cluster -> cluster.servers().contains(server));
+        return state.get().clusters().monitoring(server).anyMatch(RegisteredCluster::needsReconciling);
     }
 
     private long leaderTerm() {

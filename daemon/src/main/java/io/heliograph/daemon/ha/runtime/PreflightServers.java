@@ -30,6 +30,7 @@ final class PreflightServers implements AutoCloseable {
 
     private final Map<HostPort, MySqlInspector> connections = new HashMap<>();
     private final Map<HostPort, Outcome<ServerStatus>> outcomes = new LinkedHashMap<>();
+    private final Executor threads;
 
     /**
      * Probes the servers in parallel, and waits for them.
@@ -41,10 +42,20 @@ final class PreflightServers implements AutoCloseable {
             Function<HostPort, MySqlInspector> connect,
             boolean readsPrerequisites,
             Executor threads) {
+        this.threads = threads;
+        servers.forEach(server -> connections.put(server, connect.apply(server)));
+        read(servers, readsPrerequisites);
+    }
+
+    /** Replaces the statuses with new ones, over the same connections. */
+    void readAgain() {
+        read(List.copyOf(outcomes.keySet()), false);
+    }
+
+    private void read(List<HostPort> servers, boolean readsPrerequisites) {
         Map<HostPort, CompletableFuture<Outcome<ServerStatus>>> probes = new LinkedHashMap<>();
         for (HostPort server : servers) {
-            MySqlInspector admin = connect.apply(server);
-            connections.put(server, admin);
+            MySqlInspector admin = get(server);
             probes.put(
                     server,
                     CompletableFuture.supplyAsync(
@@ -60,7 +71,9 @@ final class PreflightServers implements AutoCloseable {
                     Objects.requireNonNull(connections.get(server)).last();
             outcomes.put(
                     server,
-                    outcome.equals(TIMED_OUT) && !status.equals(ServerStatus.UNKNOWN) ? Outcome.ok(status) : outcome);
+                    readsPrerequisites && outcome.equals(TIMED_OUT) && !status.equals(ServerStatus.UNKNOWN)
+                            ? Outcome.ok(status)
+                            : outcome);
         });
     }
 

@@ -76,6 +76,11 @@ public final class ReparentPlanner {
     /** For the leader to set the servers up, and for the periodic probes to see that. */
     private static final Duration SETUP_TIMEOUT = Duration.ofSeconds(20);
 
+    private static final Duration SERVER_POLL_INTERVAL = Duration.ofMillis(200);
+
+    /** For what this node knows without querying a server. */
+    private static final Duration LOCAL_POLL_INTERVAL = Duration.ofMillis(50);
+
     /**
      * A wall-clock time at which no server is in maintenance. Settings are checked as of then, because they stay when a
      * maintenance ends.
@@ -316,7 +321,7 @@ public final class ReparentPlanner {
             blockers.forEach(blocker -> problems.add(blocker.text()));
             return setup == null || !problems.isEmpty()
                     ? unmet
-                    : setUp(cluster, planned, next, setup, isForced, writes);
+                    : setUp(cluster, planned, next, setup, isForced, servers, writes);
         } catch (ServerError | IOException e) {
             problems.add("a query failed during the checks: " + e.getMessage());
             return unmet;
@@ -451,6 +456,7 @@ public final class ReparentPlanner {
             ClusterSettings next,
             SetupCheck check,
             boolean isForced,
+            PreflightServers servers,
             WriteService writes) {
         WriteOutcome outcome = new ServerRemoval(cluster, next.withPolicy(check.policy()), state, writes)
                 .commit(this::readWithoutPrerequisites, isForced);
@@ -465,13 +471,18 @@ public final class ReparentPlanner {
                 && !check.needsManualSetup(server);
         boolean isFirst = !SetupCheck.isAccepted(cluster, next, cluster.master().address());
         long end = System.nanoTime() + SETUP_TIMEOUT.toNanos();
+        Predicate<HostPort> isPending =
+                server -> isAwaited.test(server) && (isFirst || !SetupCheck.isAccepted(cluster, next, server));
+        if (isFirst) {
+            awaitProtection(cluster.alias(), end);
+        }
         Map<HostPort, String> missing = before;
-        while (System.nanoTime() < end
-                && missing.keySet().stream()
-                        .anyMatch(server ->
-                                isAwaited.test(server) && (isFirst || !SetupCheck.isAccepted(cluster, next, server)))) {
-            pause(Duration.ofMillis(200));
-            missing = stillMissing(planned, next.withPolicy(check.policy()), before);
+        while (missing.keySet().stream().anyMatch(isPending)) {
+            missing = stillMissing(planned, next.withPolicy(check.policy()), before, servers);
+            if (System.nanoTime() >= end || missing.keySet().stream().noneMatch(isPending)) {
+                break;
+            }
+            pause(SERVER_POLL_INTERVAL);
         }
         if (isFirst) {
             awaitReadiness(cluster.alias(), end);
@@ -496,36 +507,60 @@ public final class ReparentPlanner {
 
     /** Those of these settings that a server still lacks, or that it cannot be asked about. */
     private Map<HostPort, String> stillMissing(
-            RegisteredCluster planned, ClusterSettings settings, Map<HostPort, String> before) {
-        try (PreflightServers servers = connect(planned, false)) {
-            ClusterView view = view(planned, servers);
-            Map<HostPort, String> missing = new LinkedHashMap<>(
-                    new SetupCheck(planned.withPolicy(settings.policy()), settings, view).missingSettings());
-            before.keySet().stream()
-                    .filter(server -> !view.isReachable(server)
-                            || (!server.equals(planned.master().address())
-                                    && !view.get(server).receiving()))
-                    .forEach(server -> missing.putIfAbsent(server, before.get(server)));
-            missing.keySet().retainAll(before.keySet());
-            return missing;
+            RegisteredCluster planned,
+            ClusterSettings settings,
+            Map<HostPort, String> before,
+            PreflightServers servers) {
+        servers.readAgain();
+        ClusterView view = view(planned, servers);
+        Map<HostPort, String> missing = new LinkedHashMap<>(
+                new SetupCheck(planned.withPolicy(settings.policy()), settings, view).missingSettings());
+        before.keySet().stream()
+                .filter(server -> !view.isReachable(server)
+                        || (!server.equals(planned.master().address())
+                                && !view.get(server).receiving()))
+                .forEach(server -> missing.putIfAbsent(server, before.get(server)));
+        missing.keySet().retainAll(before.keySet());
+        return missing;
+    }
+
+    /** Waits while the leader is enabling semi-sync. The log shows that, so no server is queried. */
+    private void awaitProtection(String alias, long end) {
+        while (System.nanoTime() < end
+                && state.get()
+                        .clusters()
+                        .get(alias)
+                        .filter(cluster -> cluster.policy().isLossless()
+                                && !cluster.roles().isProtected())
+                        .isPresent()) {
+            pause(LOCAL_POLL_INTERVAL);
         }
     }
 
     /** Waits until a semi-sync cluster is protected, and this node has probed every server since the call. */
     private void awaitReadiness(String alias, long end) {
-        long start = System.nanoTime();
         while (System.nanoTime() < end) {
-            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
-            boolean isFresh = controller.report(alias).values().stream().allMatch(each -> each.ageMillis() < millis);
+            awaitProbes(alias, end);
             Readiness readiness = controller.assess(alias).orElse(null);
             boolean isSettingUp = readiness instanceof Readiness.Blocked blocked
                     && blocked.blockers().stream()
                             .anyMatch(each -> each.kind() == Kind.RESTARTED || each.kind() == Kind.UNPROTECTED);
-            if (isFresh && readiness != null && !isSettingUp) {
+            if (readiness != null && !isSettingUp) {
                 return;
             }
-            controller.probeSoon(alias);
-            pause(Duration.ofMillis(200));
+            pause(SERVER_POLL_INTERVAL);
+        }
+    }
+
+    /** Makes this node probe every server once, and waits for the results. */
+    private void awaitProbes(String alias, long end) {
+        long start = System.nanoTime();
+        controller.probeSoon(alias);
+        boolean isFresh = false;
+        while (!isFresh && System.nanoTime() < end) {
+            pause(LOCAL_POLL_INTERVAL);
+            long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
+            isFresh = controller.report(alias).values().stream().allMatch(each -> each.ageMillis() <= millis);
         }
     }
 

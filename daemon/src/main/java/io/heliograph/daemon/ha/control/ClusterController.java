@@ -42,9 +42,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterController {
 
-    /** See {@link #isUneventful}. Replicas are not probed more often. */
-    private static final Duration ROUTINE_INTERVAL = Duration.ofSeconds(8);
-
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
     /** Between two rounds while the probes show work, and the locked reads show none. */
     private static final Duration RECHECK_INTERVAL = Duration.ofMillis(500);
@@ -62,11 +59,8 @@ final class ClusterController {
         /** Whether this cluster and hundreds of others have just changed. */
         boolean isInMassOutage(String alias);
 
-        /**
-         * Whether nothing has changed in this cluster for a while, and so many are monitored that the probe intervals
-         * have grown.
-         */
-        boolean isStableAmongMany(String alias);
+        /** See {@link News#observe}; empty for a cluster that this node does not probe. */
+        Optional<News.Version> news(RegisteredCluster cluster);
 
         /** See {@link Query.ProbeSoon}. */
         boolean probeSoon(String alias);
@@ -101,9 +95,6 @@ final class ClusterController {
 
     /** When locked reads last showed that this cluster {@link #canWait} for the failovers of others; null for never. */
     private @Nullable Moment yieldedAt;
-
-    /** See {@link #isUneventful}. */
-    private @Nullable Moment nextRoutine;
 
     ClusterController(String alias, Context context, Probes probes, Controller.Settings settings) {
         this.alias = alias;
@@ -142,14 +133,7 @@ final class ClusterController {
                     .isReachable());
             if (cluster.needsReconciling()) {
                 boolean isMaster = server.equals(cluster.master().address());
-                if (isUneventful(cluster, result.value()) && !(isMaster && context.hasCome(nextRoutine))) {
-                    result.value()
-                            .result()
-                            .ifPresent(
-                                    status -> inspections.inspectReplica(cluster, server, status, reconciler.memory()));
-                    return;
-                }
-                nextRoutine = isMaster ? context.moment().plus(ROUTINE_INTERVAL) : nextRoutine;
+
                 if (mayInspect && isMaster && result.value().state() == Outcome.State.OK) {
                     inspections.inspectMaster(
                             cluster, detector.lastWritable(), () -> observer.likelyCandidate(cluster));
@@ -162,19 +146,6 @@ final class ClusterController {
                 advance();
             }
         });
-    }
-
-    /**
-     * Whether a probe shows nothing that the rules must see at once. Among hundreds of clusters, they then run only
-     * every {@link #ROUTINE_INTERVAL}.
-     */
-    private boolean isUneventful(RegisteredCluster cluster, Outcome<ServerStatus> probe) {
-        ServerStatus status = probe.value();
-        return status != null
-                && probes.isStableAmongMany(alias)
-                && (status.isWritable() ? canCommit(status) : status.isReplicating())
-                && !cluster.isReparenting()
-                && !observer.detector(cluster).localEvidence().hasLostSemiSync();
     }
 
     private static boolean canCommit(ServerStatus master) {
@@ -223,8 +194,11 @@ final class ClusterController {
         if ((cluster.isDemoting() && loop.isRunning()) || context.failovers().isWaiting(alias)) {
             return;
         }
-        ClusterView view = observer.view(cluster);
         endLostProtection(cluster);
+        if (!loop.isRunning() && isIdle(cluster)) {
+            return;
+        }
+        ClusterView view = observer.view(cluster);
         recordLoss(cluster, view, view);
         if (loop.isRunning()) {
             if (dueFailover(cluster, view).isPresent()) {
@@ -273,6 +247,14 @@ final class ClusterController {
                 && !cluster.isChangingMaster()
                 && !(cluster.isReparenting() && settings.hooks().contains(Hook.POST_PROMOTE))
                 && cluster.roles().rebuilding().isEmpty();
+    }
+
+    /** A steady cluster has no master to replace, and no loss to measure. So only the reconciler can have work. */
+    private boolean isIdle(RegisteredCluster cluster) {
+        return probes.news(cluster)
+                .filter(news ->
+                        news.isSteady() && reconciler.isIdle(cluster, news.number(), () -> observer.view(cluster)))
+                .isPresent();
     }
 
     /** Its fence waits for no other cluster. */
@@ -332,6 +314,13 @@ final class ClusterController {
                         probes.report(alias).get(cluster.master().address()))
                 .filter(master -> !master.isReachable())
                 .map(master -> observer.detector(cluster).ownEvidence()));
+    }
+
+    /** The inputs of all that this class contributes to a status, for a {@link Memo}. */
+    Optional<Object> statusInputs() {
+        return observer.cluster()
+                .flatMap(observer::assessmentInputs)
+                .map(inputs -> List.of(inputs, context.hasLostMajority(), fullServers()));
     }
 
     /** See {@link ConnectionUsage#conditions}. */

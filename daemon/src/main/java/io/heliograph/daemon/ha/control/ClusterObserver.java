@@ -8,11 +8,13 @@ import io.heliograph.daemon.ha.plan.FencingOutlook;
 import io.heliograph.daemon.ha.plan.Ranking;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.reparent.Assessment;
+import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.daemon.ha.topology.Isolation;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -105,6 +107,40 @@ final class ClusterObserver {
                 context.isHeldByLimit(cluster),
                 current.localEvidence().hasLostSemiSync(),
                 current.isMasterDead());
+    }
+
+    /** The inputs of {@link #assess} with this node's probes, for a {@link Memo}. */
+    Optional<Object> assessmentInputs(RegisteredCluster cluster) {
+        FailureDetector current = detector(cluster);
+        // during an outage, an unproven loss grows, and a node that has never seen the master relies on its peers
+        return probes.news(cluster)
+                .filter(news -> news.isSteady() || (cluster.policy().isLossless() && current.lastWritable() != null))
+                .flatMap(news -> lossInputs(cluster)
+                        .map(loss -> List.of(
+                                news,
+                                loss,
+                                Map.copyOf(inspections.missingPrivileges()),
+                                inspections.replicationLoginProblem(),
+                                inspections.privilegedUsers(),
+                                context.isHeldByLimit(cluster),
+                                current.localEvidence().hasLostSemiSync(),
+                                current.isMasterDead())));
+    }
+
+    /** Empty while a replica exceeds the maximum data loss, because the size of that loss changes all the time. */
+    private Optional<Object> lossInputs(RegisteredCluster cluster) {
+        long limit = cluster.policy().maxDataLossMillis();
+        if (limit == 0) {
+            return Optional.of(List.of());
+        }
+        MasterEvidence evidence = detector(cluster).ownEvidence();
+        DataLoss loss = DataLoss.of(List.of(evidence));
+        boolean isExceeded = probes.report(alias).values().stream()
+                .anyMatch(
+                        probe -> probe.isReachable() && loss.lacksOlderThan(probe.ageMillis() + limit, probe.server()));
+        return isExceeded || evidence.positions().isEmpty()
+                ? Optional.empty()
+                : Optional.of(List.of(evidence.downBefore(), evidence.localNodes(), probes.masterInterval(alias)));
     }
 
     Candidates.Observations observations(RegisteredCluster cluster) {

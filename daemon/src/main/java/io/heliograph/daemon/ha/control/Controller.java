@@ -1,7 +1,6 @@
 package io.heliograph.daemon.ha.control;
 
 import io.heliograph.command.FailoverLimit;
-import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.Outcome;
@@ -17,7 +16,6 @@ import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.status.Conditions;
-import io.heliograph.daemon.ha.status.ConnectionUsage;
 import io.heliograph.daemon.ha.status.Diagnosis;
 import io.heliograph.fsm.DryRun;
 import io.heliograph.fsm.RegisteredCluster;
@@ -26,7 +24,6 @@ import io.heliograph.fsm.StateMachine;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -40,7 +37,6 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
@@ -59,12 +55,13 @@ public final class Controller {
     /** Two scans of the state are at least one millisecond apart for every this many clusters. */
     private static final int CLUSTERS_PER_MILLI = 50;
 
-    /** See {@link #refreshSoon}. */
+    /** From this many clusters on, {@link #STATUSES_PER_TICK} applies. */
     private static final int MANY_CLUSTERS = 50;
     /** Composing a status costs more than a probe, and no decision waits for it. */
     private static final int STATUSES_PER_TICK = 6;
-    /** Each monitored cluster adds this much to the interval in which a status is composed without a reason. */
-    private static final Duration REFRESH_PER_CLUSTER = Duration.ofMillis(30);
+
+    /** A status is checked after each probe, call and round of its cluster, and at least this often. */
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(10);
     /** Between two attempts of a leader without a login to transfer its leadership. */
     private static final Duration TRANSFER_INTERVAL = Duration.ofSeconds(10);
 
@@ -95,9 +92,10 @@ public final class Controller {
         private @Nullable ClusterController controller;
 
         private @Nullable ClusterStatus status;
+        private final Memo<ClusterStatus> composition = new Memo<>();
         /** The diagnosis that {@link #status} was composed of. */
         private Diagnosis shown = Diagnosis.NONE;
-        /** When the status is composed again; null for the next tick. */
+        /** When the status is checked again; null for the next tick. */
         private @Nullable Moment refreshAt;
         /** When the next pause, maintenance or cooldown ends, in milliseconds since 1970. */
         private long expiryMillis = Long.MAX_VALUE;
@@ -237,7 +235,7 @@ public final class Controller {
         for (Entry entry : clusters.values()) {
             if (entry.expiryMillis <= millis) {
                 update(entry, entry.cluster);
-            } else if (context.hasCome(entry.refreshAt)) {
+            } else if (context.hasCome(entry.refreshAt) && !outdated.contains(entry)) {
                 show(entry);
             }
         }
@@ -316,13 +314,7 @@ public final class Controller {
     private void update(Entry entry, RegisteredCluster cluster) {
         String alias = cluster.alias();
         entry.cluster = cluster;
-        long millis = context.now().millis();
-        entry.expiryMillis = LongStream.concat(
-                        LongStream.of(pausedUntil, cluster.restrictions().cooldownUntil()),
-                        cluster.restrictions().pauses().stream().mapToLong(FailoverRestrictions.Pause::until))
-                .filter(until -> until > millis)
-                .min()
-                .orElse(Long.MAX_VALUE);
+        entry.expiryMillis = News.nextExpiry(cluster, pausedUntil, context.now().millis());
         Monitoring.Kind kind = cluster.monitoring().orElseThrow().kind();
         if (kind != Monitoring.Kind.MYSQL || !context.kinds().contains(kind)) {
             closeController(entry);
@@ -364,71 +356,67 @@ public final class Controller {
         catchUp(alias);
         context.runFor(alias, () -> context.complete(completed));
         control(alias, controller -> {}); // its deadline may have changed
-        refreshSoon(alias, false);
+        refreshSoon(alias);
     }
 
-    private void onProbe(String alias, HostPort server, Sample<Outcome<ServerStatus>> result, boolean isChanged) {
+    private void onProbe(String alias, HostPort server, Sample<Outcome<ServerStatus>> result) {
         catchUp(alias);
         control(alias, controller -> controller.onProbe(server, result));
-        refreshSoon(
-                alias,
-                isChanged
-                        || result.value()
-                                .result()
-                                .filter(ConnectionUsage::isNearlyFull)
-                                .isPresent());
+        refreshSoon(alias);
     }
 
     private void onRound(String alias, Sample<List<Report>> reports, boolean isMasterDead, @Nullable Duration silence) {
         control(alias, controller -> controller.onRound(reports, isMasterDead, silence));
         Entry entry = Objects.requireNonNull(clusters.get(alias));
         if (monitor.diagnosis(alias).equals(entry.shown)) {
-            refreshSoon(alias, false);
+            refreshSoon(alias);
         } else {
             show(entry);
         }
     }
 
-    /**
-     * With many clusters, only news is shown before the periodic refresh: assessing a cluster after each probe would
-     * delay the probes.
-     */
-    private void refreshSoon(String alias, boolean isNews) {
+    /** The next tick checks whether the status is still current. */
+    private void refreshSoon(String alias) {
         Entry entry = clusters.get(alias);
-        if (entry != null && (isNews || clusters.size() < MANY_CLUSTERS)) {
+        if (entry != null) {
             entry.refreshAt = null;
         }
     }
 
     /**
-     * Composes the cluster's status; in a later tick, if this one has had its share. The first status is cheap, because
-     * it precedes the probes.
+     * Composes the cluster's status if its inputs have changed; in a later tick, if this one has had its share. The
+     * first status is cheap, because it precedes the probes.
      */
     private void show(Entry entry) {
-        Duration affordable = REFRESH_PER_CLUSTER.multipliedBy(clusters.size());
-        entry.refreshAt = context.moment()
-                .plus(Collections.max(List.of(probes.masterInterval(entry.cluster.alias()), affordable)));
-        if (entry.status == null || clusters.size() < MANY_CLUSTERS || statusBudget-- > 0) {
+        String alias = entry.cluster.alias();
+        entry.refreshAt = context.moment().plus(REFRESH_INTERVAL);
+        Optional<?> inputs = (entry.controller == null
+                        ? Optional.of(List.of())
+                        : ask(alias, ClusterController::statusInputs))
+                .filter(unused -> !entry.cluster.isDemoting())
+                .map(ofController -> List.of(ofController, entry.cluster, monitor.diagnosis(alias)));
+        if (entry.composition.isCurrent(inputs)
+                || entry.status == null
+                || clusters.size() < MANY_CLUSTERS
+                || statusBudget-- > 0) {
             outdated.remove(entry);
             rediagnosed.remove(entry);
-            compose(entry);
+            entry.shown = monitor.diagnosis(alias);
+            emitIfChanged(entry, entry.composition.get(inputs, () -> compose(entry)));
         } else {
             outdated.add(entry);
-            if (!monitor.diagnosis(entry.cluster.alias()).equals(entry.shown)) {
+            if (!monitor.diagnosis(alias).equals(entry.shown)) {
                 rediagnosed.add(entry);
             }
         }
     }
 
-    /** Emits the status if it has changed. */
-    private void compose(Entry entry) {
+    private ClusterStatus compose(Entry entry) {
         String alias = entry.cluster.alias();
-        entry.shown = monitor.diagnosis(alias);
         Readiness readiness =
                 ask(alias, controller -> controller.forecasts().readiness()).orElse(null);
-        ClusterStatus before = entry.status;
-        ClusterStatus last = Objects.requireNonNullElse(before, ClusterStatus.INITIAL);
-        ClusterStatus status = new Conditions(
+        ClusterStatus last = Objects.requireNonNullElse(entry.status, ClusterStatus.INITIAL);
+        return new Conditions(
                         entry.cluster,
                         entry.shown,
                         readiness,
@@ -448,6 +436,14 @@ public final class Controller {
                 .status(last, context.now().wall(), condition -> ask(
                                 alias, controller -> controller.forecasts().withAcceptedCommand(condition))
                         .orElse(condition));
+    }
+
+    private void emitIfChanged(Entry entry, ClusterStatus status) {
+        if (status.equals(entry.status)) {
+            return;
+        }
+        String alias = entry.cluster.alias();
+        ClusterStatus last = Objects.requireNonNullElse(entry.status, ClusterStatus.INITIAL);
         for (ActiveCondition condition : status.conditions()) {
             if (last.conditions().stream().noneMatch(condition::isSameAs)) {
                 context.log(
@@ -459,10 +455,8 @@ public final class Controller {
             context.log(Level.WARN, "Condition of " + alias + " is none: " + status.message());
         }
 
-        if (!status.equals(before)) {
-            entry.status = status;
-            context.emit(new Effect.Show(alias, status));
-        }
+        entry.status = status;
+        context.emit(new Effect.Show(alias, status));
     }
 
     private Object answer(Query<?> query) {

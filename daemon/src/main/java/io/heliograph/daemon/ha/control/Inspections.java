@@ -32,7 +32,7 @@ final class Inspections {
     /** An older list of disabled events is not trusted; the stall timeout is added. */
     private static final Duration EVENTS_TTL = Duration.ofMinutes(5);
 
-    private static final Duration PRIVILEGES_INTERVAL = Duration.ofMinutes(1);
+    private static final int PROBES_PER_PRIVILEGES_CHECK = 60;
 
     /**
      * While privileges are missing, or the replication login fails, so that the operator sees the effect of a repair.
@@ -41,7 +41,7 @@ final class Inspections {
 
     private static final int PROBES_PER_USERS_READ = 20;
 
-    private static final Duration REPLICATION_LOGIN_INTERVAL = Duration.ofSeconds(30);
+    private static final int PROBES_PER_LOGIN_TEST = 30;
 
     /** The reads of one master. A result that arrives late stays with the master that it was read from. */
     private static final class MasterReads {
@@ -69,9 +69,9 @@ final class Inspections {
         /** When that is tested next; null while a test runs. */
         private @Nullable Moment nextLoginTest;
 
-        MasterReads(HostPort master, Moment since) {
+        MasterReads(HostPort master, Moment firstLoginTest) {
             this.master = master;
-            this.nextLoginTest = since.plus(REPLICATION_LOGIN_INTERVAL);
+            this.nextLoginTest = firstLoginTest;
         }
     }
 
@@ -106,11 +106,15 @@ final class Inspections {
     /** Call for the first master too, before any read. */
     void onNewMaster(HostPort master) {
         ofPreviousMaster = ofMaster;
-        ofMaster = new MasterReads(master, context.moment());
+        ofMaster = new MasterReads(master, context.moment().plus(timeFor(PROBES_PER_LOGIN_TEST)));
     }
 
     private MasterReads ofMaster() {
         return Objects.requireNonNull(ofMaster);
+    }
+
+    private Duration timeFor(int probesOfMaster) {
+        return probes.masterInterval(alias).multipliedBy(probesOfMaster);
     }
 
     // ---- results
@@ -153,7 +157,7 @@ final class Inspections {
                 && (context.hasCome(nextPrivilegeCheck.get(server))
                         || !status.runId().equals(checkedRuns.get(server)))) {
             checkedRuns.put(server, status.runId());
-            nextPrivilegeCheck.put(server, context.moment().plus(PRIVILEGES_INTERVAL));
+            nextPrivilegeCheck.put(server, context.moment().plus(timeFor(PROBES_PER_PRIVILEGES_CHECK)));
             context.call(new Call.ReadMissingPrivileges(server), result -> {
                 boolean wasMissing = missingPrivileges.remove(server) != null;
                 result.value()
@@ -236,7 +240,7 @@ final class Inspections {
                 current.nextLoginTest = result.received()
                         .plus(
                                 current.replicationLoginProblem.isEmpty()
-                                        ? REPLICATION_LOGIN_INTERVAL
+                                        ? timeFor(PROBES_PER_LOGIN_TEST)
                                         : AWAIT_REPAIR_INTERVAL);
             });
         });
@@ -249,8 +253,7 @@ final class Inspections {
                 && !cluster.isChangingMaster()
                 && context.hasCome(current.nextUsersRead)
                 && master.flavor().canBypassReadOnly()) {
-            current.nextUsersRead =
-                    context.moment().plus(probes.masterInterval(alias).multipliedBy(PROBES_PER_USERS_READ));
+            current.nextUsersRead = context.moment().plus(timeFor(PROBES_PER_USERS_READ));
             context.call(
                     new Call.ReadPrivilegedUsers(current.master),
                     read -> read.value().result().ifPresent(users -> current.privilegedUsers = users));

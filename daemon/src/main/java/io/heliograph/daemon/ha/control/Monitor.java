@@ -57,7 +57,7 @@ final class Monitor {
 
     /** Between two rounds of the leader, which publishes. */
     private static final Duration INTERVAL = Duration.ofMillis(200);
-    /** The same for {@link #URGENT_PERIOD} after a change. */
+    /** The same for {@link #URGENT_PERIOD} after a change, while the probes are frequent enough. */
     private static final Duration URGENT_INTERVAL = INTERVAL.dividedBy(3);
 
     private static final Duration URGENT_PERIOD = Duration.ofSeconds(10);
@@ -206,8 +206,13 @@ final class Monitor {
                     || condition == Condition.NO_MONITORING_QUORUM
                     || condition == Condition.MASTER_IN_MAINTENANCE
                     || condition.severity() == Severity.CRITICAL;
-            return context.isWithin(STABLE_AFTER, changedAt)
-                    || !context.isWithin(isUrgent ? STABLE_INTERVAL : WARNING_INTERVAL, comparedAt);
+            if (context.isWithin(STABLE_AFTER, changedAt)) {
+                // without a new probe, the diagnosis would stay the same
+                return isUrgent
+                        || !comparedAt.isAfter(changedAt)
+                        || !context.isWithin(probes.resultInterval(cluster.alias()), comparedAt);
+            }
+            return !context.isWithin(isUrgent ? STABLE_INTERVAL : WARNING_INTERVAL, comparedAt);
         }
 
         /** @param isNext whether its failover is among the {@link FailoverQueue#next} */
@@ -258,9 +263,6 @@ final class Monitor {
 
     /** How many clusters the next round may compare; see {@link #PROMPT_ROUND}. */
     private int roundSize = MAX_COMPARED;
-
-    /** Whether the last round had more than enough to compare, and all of it routine. */
-    private boolean hasOnlyRoutine;
 
     Monitor(Context context, Duration blankAfter, ProbeScheduler probes, Listener listener) {
         this.context = context;
@@ -349,8 +351,7 @@ final class Monitor {
         });
         int max = context.isLeader() ? roundSize : Math.min(roundSize, MAX_COMPARED_BY_FOLLOWER);
         List<Progress> chosen = new ArrayList<>();
-        hasOnlyRoutine = due.keySet().equals(Set.of(Priority.ROUTINE))
-                && Objects.requireNonNull(due.get(Priority.ROUTINE)).size() > SMALL_ROUND;
+
         due.forEach((priority, waiting) -> {
             int room = priority == Priority.ROUTINE
                     ? Math.max(MIN_ROUTINE, context.failovers().isAnyWaiting() ? 0 : SMALL_ROUND - chosen.size())
@@ -387,8 +388,10 @@ final class Monitor {
             return Collections.max(List.of(FOLLOWER_INTERVAL, Collections.min(List.of(backoff, MAX_SETTLING))));
         }
         boolean isUrgent = clusters.values().stream()
-                .anyMatch(each -> each.hasProposal() || context.isWithin(URGENT_PERIOD, each.changedAt));
-        return isUrgent && !hasOnlyRoutine && !context.failovers().isAnyWaiting() ? URGENT_INTERVAL : INTERVAL;
+                .anyMatch(each -> each.hasProposal()
+                        || (context.isWithin(URGENT_PERIOD, each.changedAt)
+                                && probes.resultInterval(each.cluster.alias()).compareTo(INTERVAL) < 0));
+        return isUrgent && !context.failovers().isAnyWaiting() ? URGENT_INTERVAL : INTERVAL;
     }
 
     /** Records which clusters to probe and to compare, and how often. */

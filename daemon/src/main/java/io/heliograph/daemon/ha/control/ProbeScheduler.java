@@ -33,6 +33,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -89,12 +90,8 @@ final class ProbeScheduler implements ClusterController.Probes {
     private static final Duration PROMOTION_PERIOD = Duration.ofSeconds(10);
 
     interface Listener {
-        /**
-         * Called for each cluster of the server, after {@link #report} includes the result.
-         *
-         * @param isChanged whether the server's state or role differs from its last result
-         */
-        void onProbe(String alias, HostPort server, Sample<Outcome<ServerStatus>> result, boolean isChanged);
+        /** Called for each cluster of the server, after {@link #report} includes the result. */
+        void onProbe(String alias, HostPort server, Sample<Outcome<ServerStatus>> result);
     }
 
     /**
@@ -138,7 +135,7 @@ final class ProbeScheduler implements ClusterController.Probes {
      * @param isUrgent whether it may need another master; false for a problem that can last for months, such as a
      *     replica that is off
      */
-    private record Difference(boolean isDifferent, boolean isUrgent, Moment comparedAt) {}
+    private record Difference(boolean isDifferent, boolean isUrgent) {}
 
     /**
      * @param priority time since the last probe, divided by the wanted interval; the highest value is probed first
@@ -156,6 +153,8 @@ final class ProbeScheduler implements ClusterController.Probes {
     private final class Cluster {
         private final ServerHistory.Tracker histories = new ServerHistory.Tracker();
         private final LargeTransaction largeTransaction = new LargeTransaction();
+        private final News news = new News();
+        private final Memo<Difference> comparison = new Memo<>();
         private RegisteredCluster registered;
         /** The allowlist: no other server is probed. */
         private List<Target> servers = List.of();
@@ -163,6 +162,9 @@ final class ProbeScheduler implements ClusterController.Probes {
         private Map<HostPort, ServerStatus> known = Map.of();
         /** When this node first saw its revision. */
         private Moment publishedAt = context.moment();
+
+        /** The same, or later if its servers have since changed only as that publication demands. */
+        private Moment explainedAt = publishedAt;
         /**
          * When a probe result last changed. A new cluster starts as stable, so that thousands of new ones do not starve
          * each other.
@@ -180,6 +182,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         private long cachedVersion;
         private @Nullable ReportedPromotion promotion;
         private @Nullable Difference difference;
+        private Moment comparedAt = publishedAt;
         /** Whether the next tick must consider its servers, even out of turn. */
         private boolean isOverdue;
         /** Whether it has had a turn since its last {@link #difference}. A throttled cluster is compared only then. */
@@ -192,9 +195,9 @@ final class ProbeScheduler implements ClusterController.Probes {
             this.registered = registered;
         }
 
-        /** Whether something has changed, and no master was published since. */
+        /** Whether something has changed that the last publication does not explain. */
         boolean isUnpublished() {
-            return expeditedAt.isAfter(publishedAt);
+            return expeditedAt.isAfter(explainedAt);
         }
 
         /**
@@ -275,6 +278,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         Cluster cluster = clusters.computeIfAbsent(next.alias(), unused -> new Cluster(next));
         if (!next.revision().equals(cluster.registered.revision())) {
             cluster.publishedAt = context.moment();
+            cluster.explainedAt = context.moment();
         }
         cluster.registered = next;
         cluster.difference = null;
@@ -364,9 +368,11 @@ final class ProbeScheduler implements ClusterController.Probes {
     }
 
     @Override
-    public boolean isStableAmongMany(String alias) {
-        Cluster cluster = clusters.get(alias);
-        return cluster != null && turns > TURNS && cluster.isStable();
+    public Optional<News.Version> news(RegisteredCluster current) {
+        Cluster cluster = clusters.get(current.alias());
+        return cluster == null
+                ? Optional.empty()
+                : Optional.of(cluster.news.observe(context.state(), current, report(current.alias()), context.now()));
     }
 
     @Override
@@ -409,6 +415,18 @@ final class ProbeScheduler implements ClusterController.Probes {
         return cluster == null || cluster.isStable() || minInterval(cluster) > MASTER_INTERVAL.toNanos()
                 ? TICK.multipliedBy(turns)
                 : MASTER_INTERVAL;
+    }
+
+    /** Roughly the shortest time between two probes of a cluster by any of the nodes, which take turns. */
+    Duration resultInterval(String alias) {
+        Cluster cluster = clusters.get(alias);
+        if (cluster == null || cluster.validPromotion() != null) {
+            return Duration.ZERO;
+        }
+        long turn = turns * TICK.toNanos();
+        long interval =
+                context.isWithin(STABLE_AFTER, cluster.expeditedAt) ? Math.min(turn, minInterval(cluster)) : turn;
+        return Duration.ofNanos(interval / Math.max(1, context.voters()));
     }
 
     private boolean hasLateProbe(Cluster cluster) {
@@ -569,6 +587,9 @@ final class ProbeScheduler implements ClusterController.Probes {
         target.clusters.forEach(cluster -> cluster.observed.clear());
         for (Cluster cluster : List.copyOf(target.clusters)) {
             if (isChanged || cluster.histories.of(target.address, at).bypassesReadOnly()) {
+                if (isChanged && !cluster.isUnpublished() && followsFromReparent(cluster, target, before, status)) {
+                    cluster.explainedAt = context.moment();
+                }
                 cluster.changedAt = context.moment();
                 cluster.expeditedAt = context.moment();
             }
@@ -576,7 +597,7 @@ final class ProbeScheduler implements ClusterController.Probes {
             context.runFor(alias, () -> {
                 cluster.histories.add(
                         target.address, probeResult(cluster, target, result), cluster.known, at, sample.received());
-                listener.onProbe(alias, target.address, sample, before == null || isChanged);
+                listener.onProbe(alias, target.address, sample);
             });
         }
     }
@@ -595,6 +616,22 @@ final class ProbeScheduler implements ClusterController.Probes {
         return status.blockedWrites() != null && cluster.largeTransaction.isInTransit(probe.received())
                 ? status.with(null)
                 : status;
+    }
+
+    /**
+     * Whether a server has changed because the leader is promoting or repointing it. That announces no further
+     * promotion.
+     */
+    private static boolean followsFromReparent(
+            Cluster cluster, Target target, @Nullable Result before, @Nullable ServerStatus status) {
+        RegisteredCluster registered = cluster.registered;
+        if (before == null || status == null || registered.reparentOrNull() == null || registered.isDemoting()) {
+            return false;
+        }
+        return (registered.isReparenting() || cluster.publishedAt.isAfter(before.at()))
+                && before.outcome().result().filter(status::isSameRun).isPresent()
+                && status.blockedWrites() == null
+                && (isAsPublished(target, status) || (registered.isChangingMaster() && !status.isWritable()));
     }
 
     private static boolean isAsPublished(Target target, @Nullable ServerStatus status) {
@@ -774,22 +811,23 @@ final class ProbeScheduler implements ClusterController.Probes {
         if (cluster.isUnpublished() && context.isWithin(Controller.HOOK_VALIDITY, cluster.expeditedAt)) {
             return true; // a needless round does no harm
         }
-        Difference last = cluster.difference;
-        boolean isOutdated = last == null || !last.comparedAt().isAfter(cluster.changedAt);
+
+        boolean isOutdated = cluster.difference == null || !cluster.comparedAt.isAfter(cluster.changedAt);
         if (isOutdated
                 && isThrottled(cluster)
                 && (!cluster.mayCompare || context.isWithin(STABLE_AFTER, cluster.expeditedAt))) {
             return true; // the rounds limit their own work
         }
         long interval = Math.min(MAX_REPLICA_INTERVAL.toNanos(), TICK.toNanos() * turns * turns / TURNS);
-        if (isOutdated
-                || context.moment().nanos()
-                                - Objects.requireNonNull(last).comparedAt().nanos()
-                        >= interval) {
+        if (isOutdated || context.moment().nanos() - cluster.comparedAt.nanos() >= interval) {
             cluster.mayCompare = false;
+            cluster.comparedAt = context.moment();
             // stays if the comparison throws
-            cluster.difference = new Difference(true, true, context.moment());
-            context.runFor(alias, () -> cluster.difference = compare(cluster));
+            cluster.difference = new Difference(true, true);
+            context.runFor(
+                    alias,
+                    () -> cluster.difference = cluster.comparison.get(
+                            news(cluster.registered).filter(News.Version::isSteady), () -> compare(cluster)));
         }
         return Objects.requireNonNull(cluster.difference).isDifferent();
     }
@@ -799,9 +837,11 @@ final class ProbeScheduler implements ClusterController.Probes {
         Map<HostPort, ProbeResult> report = report(cluster.alias());
         boolean isBlank = context.state().isBlank(cluster);
         if (isBlank || report.isEmpty()) {
-            return new Difference(isBlank, isBlank, context.moment());
+            return new Difference(isBlank, isBlank);
         }
-        long freshMillis = Duration.ofNanos(3 * replicaIntervalNanos).toMillis();
+        long freshMillis = Math.max(
+                ClusterView.FRESH.toMillis(),
+                Duration.ofNanos(3 * replicaIntervalNanos).toMillis());
         ClusterView view = ClusterView.merge(cluster.servers(), List.of(report), freshMillis, 1)
                 .map(merged -> Replicas.withoutRecipients(cluster, merged))
                 .orElseThrow();
@@ -818,6 +858,6 @@ final class ProbeScheduler implements ClusterController.Probes {
                                 context.now().millis())
                         .hasFaults()
                 || KnownServers.mustRemember(KnownServers.nextKnown(master, tracked.known, view), tracked.known);
-        return new Difference(isDifferent, isUrgent, context.moment());
+        return new Difference(isDifferent, isUrgent);
     }
 }

@@ -29,6 +29,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
@@ -56,6 +57,7 @@ final class Reconciler {
     private final Runnable onForget;
     private final RoleMemory memory = new RoleMemory();
     private final RebuildJobs rebuildJobs;
+    private final Memo<Boolean> hasWork = new Memo<>();
 
     /** The operations of the last round. */
     private List<Action.Run> lastRuns = List.of();
@@ -133,6 +135,18 @@ final class Reconciler {
     boolean isDue(RegisteredCluster cluster, ClusterView probes) {
         enter(cluster);
         return !roles(cluster, probes, probes).next().isEmpty();
+    }
+
+    /**
+     * Whether a steady cluster needs no round. The rules run only after news.
+     *
+     * @param news see {@link News.Version#number}
+     */
+    boolean isIdle(RegisteredCluster cluster, long news, Supplier<ClusterView> probes) {
+        enter(cluster);
+        return !hasWork.get(
+                memory.fingerprint(context.moment()).map(remembered -> List.of(news, remembered)),
+                () -> isDue(cluster, probes.get()));
     }
 
     /** Returns the rules for one round of locked reads. */

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.plan;
 
 import io.heliograph.command.Placement;
 import io.heliograph.daemon.db.Flavor;
+import io.heliograph.daemon.db.OrdinaryProgress;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -21,13 +22,10 @@ import java.util.Optional;
  */
 public record Ranking(RegisteredCluster cluster, ClusterView view) implements Comparator<HostPort> {
 
-    /** Up to this replication lag, the operator's preference decides. */
-    private static final int NEGLIGIBLE_LAG_SECONDS = 1;
-
     @Override
     public int compare(HostPort one, HostPort other) {
         return Comparator.comparing(this::isTooNew)
-                .thenComparing(server -> status(server).lagSeconds() > NEGLIGIBLE_LAG_SECONDS)
+                .thenComparing(server -> status(server).lagSeconds() > OrdinaryProgress.NEGLIGIBLE_LAG_SECONDS)
                 .thenComparing(this::preference)
                 .thenComparing(this::missingTransactions)
                 .thenComparing(server ->

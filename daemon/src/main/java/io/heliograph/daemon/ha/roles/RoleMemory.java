@@ -20,6 +20,7 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -84,6 +85,9 @@ public final class RoleMemory {
     private final RebuildMemory rebuilds = new RebuildMemory();
     private Work work = new Work();
 
+    /** Counts the changes that do not come from periodic probes. */
+    private long version;
+
     /** The replicas that had enabled scheduled events when those were last read. */
     private final Set<HostPort> runningEvents = new HashSet<>();
 
@@ -112,6 +116,7 @@ public final class RoleMemory {
 
     /** Call when the term, the master or the reparent has changed. */
     public void forgetWork() {
+        version++;
         work = new Work();
     }
 
@@ -154,6 +159,7 @@ public final class RoleMemory {
 
     /** Call on the leader, before {@link Roles} gets these locked reads. */
     public void observeRound(RegisteredCluster cluster, Sample<ClusterView> reads, ClusterView probes, Now now) {
+        version++;
         ClusterView view = reads.value();
         RoleState state = cluster.roles();
         work.startedReceivers.retainAll(state.all(ServerState::startsReceiver));
@@ -191,6 +197,7 @@ public final class RoleMemory {
 
     /** Call with the result of every operation of the leader. There is at most one in flight on each server. */
     public void completed(Action.Run run, Sample<? extends Outcome<?>> result) {
+        version++;
         Operation<?> operation = run.operation();
         HostPort server = run.server();
         Outcome.State outcome = result.value().state();
@@ -250,6 +257,7 @@ public final class RoleMemory {
 
     /** @param events those that the operator had disabled on the old master, as {@code schema.name} */
     public void setDisabledEvents(Set<String> events) {
+        version++;
         work.disabledEvents = events;
     }
 
@@ -259,6 +267,25 @@ public final class RoleMemory {
         } else {
             runningEvents.remove(replica);
         }
+    }
+
+    /**
+     * A value that changes whenever this memory may make {@link Roles} judge the same probes of a steady cluster
+     * differently. It is empty while commits stall, or a marker is awaited.
+     */
+    public Optional<Object> fingerprint(Moment now) {
+        if (hasLackedAcksFor(HUNG_AFTER) || work.marker != null) {
+            return Optional.empty();
+        }
+        List<Object> parts = new ArrayList<>(List.of(
+                version,
+                Set.copyOf(runningEvents),
+                Map.copyOf(triedFor),
+                hasHadUnknownClients(),
+                hasMarkerJustHung(now)));
+        work.restarts.forEach((server, last) ->
+                parts.add(List.of(hasJustRestarted(server, now), now.isAfter(last.at.plus(RESTART_INTERVAL)))));
+        return Optional.of(parts);
     }
 
     // ---- the master

@@ -45,11 +45,6 @@ public final class ConnectionUsage {
     private final Map<HostPort, Episode> nearlyFull = new HashMap<>();
     private final Map<HostPort, Episode> full = new HashMap<>();
 
-    /** Whether this probe can lead to a condition. */
-    public static boolean isNearlyFull(ServerStatus server) {
-        return server.usesConnections(WARNING_PERCENT);
-    }
-
     /** Call for each periodic probe. */
     public void observe(HostPort server, Sample<Outcome<ServerStatus>> probe) {
         nearlyFull.compute(server, (unused, before) -> next(before, probe, WARNING_PERCENT));

@@ -129,4 +129,18 @@ class ControllerTest {
         assertThat(node.ask(new Query.Fence("orders", 99))).isNotEmpty();
         assertThat(node.ask(new Query.Fence("unknown", 99))).isNotEmpty();
     }
+
+    @Test
+    void when_an_applier_stops_among_a_thousand_clusters_then_the_status_follows_the_next_probe() {
+        for (int i = 0; i < 1_000; i++) {
+            node.add("c" + i, Monitoring.Kind.POSTGRESQL, SERVERS);
+        }
+        node.runFor(Duration.ofSeconds(2));
+
+        servers.get(DB2).stopApplier();
+        node.ask(new Query.ProbeSoon("orders"));
+        node.runFor(ProbeScheduler.TICK.multipliedBy(2));
+
+        assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
+    }
 }

@@ -305,4 +305,16 @@ class MassFailoverTest {
         runUntil(() -> !old.isWritable(), Duration.ofSeconds(4));
         assertThat(replaced()).isLessThan(CLUSTERS);
     }
+
+    @Test
+    void when_the_leader_has_replaced_a_master_then_the_new_roles_are_no_unpublished_change() {
+        masters.get("c0").kill();
+        runUntil(() -> isReplaced("c0"), Duration.ofSeconds(15));
+        runFor(Duration.ofSeconds(2));
+        assertThat(node.ask(new Query.OwnReport(Set.of())).changed()).isEmpty();
+
+        server(node.cluster("c0").master().address()).kill();
+        runFor(Duration.ofSeconds(1));
+        assertThat(node.ask(new Query.OwnReport(Set.of())).changed()).containsExactly("c0");
+    }
 }

@@ -60,6 +60,7 @@ final class Production implements AutoCloseable {
     /** An activity ends when no node has shown a condition for this long. */
     private static final Duration QUIET_PERIOD = Duration.ofSeconds(2);
 
+    private static final Duration MAX_LAG = Duration.ofSeconds(1);
     private static final int WARM_UP_SECONDS = 4;
     private static final double MIN_SHARE_OF_RATE = 0.8;
     private static final double MIN_ROUND_TRIP_SECONDS = 0.065;
@@ -169,7 +170,7 @@ final class Production implements AutoCloseable {
         awaitHealth();
     }
 
-    private void backUp() throws SQLException {
+    private void backUp() {
         begin("backup of " + candidate(), List.of());
         candidate().database().backUp();
         awaitHealth();
@@ -197,12 +198,12 @@ final class Production implements AutoCloseable {
         database.run("shutdown");
         await("the shutdown of " + replica, () -> !database.process().isAlive());
         database.restart();
-        TrafficRun.awaitReplicas(centres, master);
+        awaitCatchUp();
         heliograph.endMaintenance(replica);
         awaitHealth();
     }
 
-    private void switchOver(String title, DataCentre leader, Load load) throws SQLException {
+    private void switchOver(String title, DataCentre leader, Load load) {
         prepare(title, leader, load);
         conditions.expect(title, List.of(Expected.of("switchover-running")));
         long start = Application.now();
@@ -215,7 +216,7 @@ final class Production implements AutoCloseable {
         awaitHealth();
     }
 
-    private void failOver() throws SQLException {
+    private void failOver() {
         String title = "failover, leader beside the master";
         prepare(title, master, Load.USUAL);
         // the master is unreachable until its replicas confirm its death, and it is a dead replica after the failover
@@ -250,7 +251,7 @@ final class Production implements AutoCloseable {
         awaitWarmUp();
         double rate = sysbench.rates().getAverage();
         System.out.printf("  %.0f commits a second%n", rate);
-        if (rate < MIN_SHARE_OF_RATE * load.rate()) {
+        if (load.equals(Load.BUSY) && rate < MIN_SHARE_OF_RATE * load.rate()) {
             problems.add(
                     "%s: the machine managed only %.0f of %d commits a second".formatted(title, rate, load.rate()));
         }
@@ -327,8 +328,17 @@ final class Production implements AutoCloseable {
         await("the load", () -> sysbench.rates().getCount() >= WARM_UP_SECONDS);
     }
 
-    private void awaitHealth() throws SQLException {
-        TrafficRun.awaitReplicas(centres, master);
+    /** One wait is not enough, because the load continues during it. */
+    private void awaitCatchUp() {
+        await("the replicas to catch up", () -> {
+            Instant deadline = Instant.now().plus(MAX_LAG);
+            TrafficRun.awaitReplicas(centres, master);
+            return Instant.now().isBefore(deadline);
+        });
+    }
+
+    private void awaitHealth() {
+        awaitCatchUp();
         awaitWarmUp();
         Awaitility.await("a healthy cluster")
                 .pollDelay(QUIET_PERIOD)

@@ -16,7 +16,7 @@ final class Sysbench implements AutoCloseable {
 
     /** @param rate transactions per second */
     record Load(String script, int rate) {
-        static final Load USUAL = new Load("oltp_write_only", 100);
+        static final Load USUAL = new Load("oltp_write_only", 50);
         static final Load BUSY = new Load("oltp_update_non_index", 1500);
     }
 

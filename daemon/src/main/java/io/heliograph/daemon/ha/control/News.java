@@ -9,6 +9,7 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.rebuild.AutoRebuild;
 import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
@@ -48,7 +49,6 @@ final class News {
      * Compares the cluster with the last call.
      *
      * @param report this node's last probe of each server
-     *
      */
     Version observe(ReplicatedState state, RegisteredCluster cluster, Map<HostPort, ProbeResult> report, Now now) {
         Logged current = new Logged(
@@ -117,9 +117,7 @@ final class News {
     /** Whether the master works, and every other server is down, or is a replica for which no work is pending. */
     private static boolean isSteady(RegisteredCluster cluster, Map<HostPort, ProbeResult> report) {
         HostPort master = cluster.master().address();
-        if (cluster.isReparenting()
-                || !at(master, report).writable()
-                || !cluster.roles().rebuilding().isEmpty()) {
+        if (cluster.isReparenting() || !at(master, report).writable()) {
             return false;
         }
         Map<HostPort, ServerStatus> known = KnownServers.knownFromLog(cluster);
@@ -131,7 +129,10 @@ final class News {
             ServerStatus recorded = known.getOrDefault(server, ServerStatus.UNKNOWN);
             boolean isAsRecorded = (recorded.runId().isEmpty() || probe.server().isSameRun(recorded))
                     && probe.server().executed().contains(recorded.position());
-            return isFresh(probe) && (probe.isDown() || (probe.isReachable() && hasRole && isAsRecorded));
+            // a failed rebuild is retried after a delay, even on a server that is down
+            return isFresh(probe)
+                    && AutoRebuild.hasNoUnfinishedRebuild(cluster.roles(), server)
+                    && (probe.isDown() || (probe.isReachable() && hasRole && isAsRecorded));
         });
     }
 

@@ -417,16 +417,20 @@ final class ProbeScheduler implements ClusterController.Probes {
                 : MASTER_INTERVAL;
     }
 
-    /** Roughly the shortest time between two probes of a cluster by any of the nodes, which take turns. */
+    /**
+     * A lower estimate of the time between two probes of a cluster by any of the nodes, which take turns. With few
+     * clusters, it is shorter than any pause between two monitoring rounds.
+     */
     Duration resultInterval(String alias) {
         Cluster cluster = clusters.get(alias);
         if (cluster == null || cluster.validPromotion() != null) {
             return Duration.ZERO;
         }
         long turn = turns * TICK.toNanos();
-        long interval =
-                context.isWithin(STABLE_AFTER, cluster.expeditedAt) ? Math.min(turn, minInterval(cluster)) : turn;
-        return Duration.ofNanos(interval / Math.max(1, context.voters()));
+        long interval = context.isWithin(STABLE_AFTER, cluster.expeditedAt)
+                ? minInterval(cluster)
+                : clusters.size() * INTERVAL_PER_CLUSTER.toNanos();
+        return Duration.ofNanos(Math.min(turn, interval) / Math.max(1, context.voters()));
     }
 
     private boolean hasLateProbe(Cluster cluster) {

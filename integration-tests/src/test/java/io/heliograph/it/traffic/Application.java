@@ -10,13 +10,14 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Writes numbered rows, and connects again after each error. */
+/** Writes numbered rows, and connects again after an error. */
 final class Application implements AutoCloseable {
 
     /** Id of the application that uses no proxy; the others have the number of their data centre. */
     static final int DIRECT = 0;
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
+    private static final int READ_ONLY_ERROR = 1290;
     private static final String INSERT = "insert into traffic values (?, ?, @@server_id, ?,"
             + " cast(unix_timestamp(sysdate(6)) * 1000000 as unsigned))";
 
@@ -26,12 +27,14 @@ final class Application implements AutoCloseable {
     private final int id;
     private final long pauseMillis;
     private final long retryMillis;
+    private final boolean waitsWhileReadOnly;
     private final List<Acknowledged> acknowledged = new ArrayList<>();
     private final Thread thread = new Thread(this::run, "application");
     private volatile String url;
     private volatile boolean closed;
 
-    private Application(int id, String url, Duration pause, Duration retryPause) {
+    private Application(int id, String url, Duration pause, Duration retryPause, boolean waitsWhileReadOnly) {
+        this.waitsWhileReadOnly = waitsWhileReadOnly;
         this.retryMillis = retryPause.toMillis();
         this.pauseMillis = pause.toMillis();
         this.id = id;
@@ -45,7 +48,8 @@ final class Application implements AutoCloseable {
                 centre.number(),
                 Database.url(centre.proxyAddress(), CONNECT_TIMEOUT, Duration.ofSeconds(3)),
                 pause,
-                pause);
+                pause,
+                false);
     }
 
     /**
@@ -54,13 +58,16 @@ final class Application implements AutoCloseable {
      * the server is frozen.
      */
     static Application direct(DataCentre server, Duration retryPause) {
-        return new Application(DIRECT, directUrl(server), server.database().writePause(), retryPause);
+        return new Application(DIRECT, directUrl(server), server.database().writePause(), retryPause, false);
     }
 
-    /** Starts an application that keeps trying one server, and so sees when that server begins and ceases to commit. */
+    /**
+     * Starts an application that keeps trying one server, and so sees when that server begins and ceases to commit. It
+     * keeps its connection while the server is read-only.
+     */
     static Application beside(DataCentre server) {
         Duration pause = Duration.ofMillis(40);
-        return new Application(server.number(), directUrl(server), pause, pause);
+        return new Application(server.number(), directUrl(server), pause, pause, true);
     }
 
     void pinTo(DataCentre server) {
@@ -91,16 +98,26 @@ final class Application implements AutoCloseable {
                     insert.setInt(1, id);
                     insert.setInt(2, ++number);
                     insert.setLong(3, now());
-                    insert.executeUpdate();
-                    synchronized (acknowledged) {
-                        acknowledged.add(new Acknowledged(number, now()));
-                    }
+                    execute(insert, number);
                     Thread.sleep(pauseMillis);
                 }
             } catch (SQLException e) {
                 pause();
             } catch (InterruptedException e) {
                 return;
+            }
+        }
+    }
+
+    private void execute(PreparedStatement insert, int number) throws SQLException {
+        try {
+            insert.executeUpdate();
+            synchronized (acknowledged) {
+                acknowledged.add(new Acknowledged(number, now()));
+            }
+        } catch (SQLException e) {
+            if (!waitsWhileReadOnly || e.getErrorCode() != READ_ONLY_ERROR) {
+                throw e;
             }
         }
     }

@@ -50,7 +50,7 @@
 # prints the outage of each pool. The exit code is 0 if every writer followed the master, the reader returned to a replica, and no
 # acknowledged row was lost. It also needs etcd, coredns, kubernetes and kube-proxy.
 #
-# --production runs sysbench, with parallel appliers and round trips of 70 ms between the data centres. The last line reads
+# --production runs sysbench, with round trips of 70 ms between the data centres. The last line reads
 # "acknowledged=… lost=… false-conditions=0 problems=0". The exit code is 0 if no acknowledged row was lost (except as --async allows), no
 # node showed a false condition, and each reported outage was within 20 % or 0.3 s of the clients'. It also needs sysbench, cc and
 # /dev/net/tun, and for MySQL's mysqldump, "install-servers.sh mysqlbinlog".

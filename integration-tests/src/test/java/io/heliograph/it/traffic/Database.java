@@ -33,7 +33,7 @@ abstract sealed class Database {
      *     requires
      * @param isRebuilding whether Heliograph also rebuilds servers; they then have every option that
      *     {@code doctor --cnf} prints
-     * @param isProduction whether the servers have parallel appliers, and memory for the tables of {@link Sysbench}
+     * @param isProduction whether the servers are configured for the load of {@link Sysbench}
      */
     record Settings(
             String server, boolean isSemiSync, boolean isReparenting, boolean isRebuilding, boolean isProduction) {}
@@ -208,7 +208,10 @@ abstract sealed class Database {
             options.addAll(List.of("--log-bin", "--log-slave-updates", "--binlog-format=row"));
             if (settings.isProduction()) {
                 options.addAll(List.of(
-                        "--innodb-buffer-pool-size=512M", "--innodb-log-file-size=256M", "--slave-parallel-threads=4"));
+                        "--innodb-buffer-pool-size=512M",
+                        "--innodb-log-file-size=256M",
+                        // on few cores, parallel appliers fall behind the tiny transactions of the busy switchover
+                        "--slave-parallel-threads=" + (settings.isSemiSync() ? 4 : 0)));
             }
             if (settings.isSemiSync()) {
                 options.addAll(List.of(

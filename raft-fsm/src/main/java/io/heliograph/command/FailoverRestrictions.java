@@ -44,7 +44,7 @@ public record FailoverRestrictions(List<Pause> pauses, long cooldownUntil) {
                 cooldownUntil);
     }
 
-    /** Drops the maintenance of every other server. */
+    /** Drops the maintenance of the servers that are no longer monitored. */
     public FailoverRestrictions retaining(List<HostPort> monitored) {
         return new FailoverRestrictions(
                 pauses.stream()

@@ -258,6 +258,12 @@ public record Reparent(
                 .with(timeline);
     }
 
+    /** Whether the master is promoted, but has not been seen to be able to commit. */
+    public boolean awaitsFirstCommit() {
+        return phase == Phase.REPOINTING
+                && Step.first(Step.Type.WRITES_RESUMED, timeline).isEmpty();
+    }
+
     /** Enters {@link Phase#PROMOTING}. */
     public Reparent promoting(HostPort master, String why) {
         return new Reparent(

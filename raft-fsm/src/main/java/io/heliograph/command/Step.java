@@ -19,7 +19,7 @@ public record Step(long time, Type type, String text) {
     /** With its number in the log. */
     public enum Type {
         /**
-         * Applications could no longer write: the last sign of life of a dead master, or the demotion of a live one.
+         * Applications could no longer write: the first failed probe of a dead master, or the demotion of a live one.
          */
         WRITES_STOPPED(1),
         STARTED(2),

@@ -22,14 +22,14 @@ public final class OrdinaryProgress {
     private OrdinaryProgress() {}
 
     /**
-     * Whether two probes of one server differ by nothing else. A transaction of another origin is not ordinary, and
-     * neither is one that has vanished.
+     * Whether two probes of one server differ only by ordinary progress. A transaction of another origin is not
+     * ordinary, and neither is one that has vanished.
      *
      * @param master the last status of the cluster's writable master; with {@link ServerStatus#UNKNOWN}, no transaction
      *     is ordinary
      */
     @SuppressWarnings("ReferenceEquality") // the server has not been probed since
-    public static boolean explains(ServerStatus before, ServerStatus now, ServerStatus master) {
+    public static boolean isOnlyDifference(ServerStatus before, ServerStatus now, ServerStatus master) {
         return before == now
                 || (now.hasRoleOf(before)
                         && now.starts() == before.starts()

@@ -288,7 +288,7 @@ public final class DatabaseProbe implements AutoCloseable {
         } else if (headroom.observe(status)) {
             maintenanceDue.accept(
                     server,
-                    () -> status == null && isManaged.test(server)
+                    () -> (status == null && isManaged.test(server))
                             ? admitProbe(server, headroom)
                             : headroom.maintain());
         }
@@ -445,8 +445,8 @@ public final class DatabaseProbe implements AutoCloseable {
         Idle known = idle.get(server);
         boolean hasMoved = known == null || !known.position().equals(status.position());
         // MariaDB's position also moves with each commit that begins to wait for its ACK
-        boolean lacksReplicas = status.waitingCommits() > 0 && status.lacksSemiSyncClients();
-        if (!isMySql || !status.isWritable() || known == null || (hasMoved && !lacksReplicas)) {
+
+        if (!isMySql || !status.isWritable() || known == null || (hasMoved && status.waitingCommits() == 0)) {
             idle.put(server, new Idle(status.position(), now, null));
             return CompletableFuture.completedFuture(status);
         }
@@ -461,9 +461,9 @@ public final class DatabaseProbe implements AutoCloseable {
                     : known.blockedWrites();
             long foundNanos = known.blockedWrites() != null && blockedWrites != null ? known.checkedNanos() : now;
             idle.put(server, new Idle(status.position(), foundNanos, blockedWrites));
-            return lacksReplicas || now - foundNanos >= BLOCKED_THRESHOLD.toNanos()
-                    ? status.with(blockedWrites)
-                    : status;
+            boolean isLasting = now - foundNanos >= BLOCKED_THRESHOLD.toNanos()
+                    || (status.waitingCommits() > 0 && status.lacksSemiSyncClients());
+            return isLasting ? status.with(blockedWrites) : status;
         });
     }
 

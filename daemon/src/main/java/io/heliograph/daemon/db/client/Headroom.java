@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * operation, and never takes the lock of {@link AdminSession}.
  *
  * <p><b>The reserved connection</b> is the operator's way in. A node without a kept connection borrows it only for a
- * login, and gives it back as soon as that frees it.
+ * login, and closes it once no other connection exceeds the limit.
  *
  * <p><b>Failures:</b> if the node dies meanwhile, the gate expires. It records the old limit, which any node's
  * {@link #maintain} restores.

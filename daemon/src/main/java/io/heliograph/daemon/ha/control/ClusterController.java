@@ -195,7 +195,7 @@ final class ClusterController {
             return;
         }
         endLostProtection(cluster);
-        if (!loop.isRunning() && isIdle(cluster)) {
+        if (!loop.isRunning() && checkIdle(cluster)) {
             return;
         }
         ClusterView view = observer.view(cluster);
@@ -245,15 +245,19 @@ final class ClusterController {
                 && view.results().filter(ProbeResult::writable).count() == 1
                 && cluster.roles().all(ServerState::isReplaced).stream().noneMatch(view::isReachable)
                 && !cluster.isChangingMaster()
+                // otherwise the reported outage would include the wait
+                && Optional.ofNullable(cluster.reparentOrNull())
+                        .filter(Reparent::awaitsFirstCommit)
+                        .isEmpty()
                 && !(cluster.isReparenting() && settings.hooks().contains(Hook.POST_PROMOTE))
                 && cluster.roles().rebuilding().isEmpty();
     }
 
     /** A steady cluster has no master to replace, and no loss to measure. So only the reconciler can have work. */
-    private boolean isIdle(RegisteredCluster cluster) {
+    private boolean checkIdle(RegisteredCluster cluster) {
         return probes.news(cluster)
                 .filter(news ->
-                        news.isSteady() && reconciler.isIdle(cluster, news.number(), () -> observer.view(cluster)))
+                        news.isSteady() && reconciler.checkIdle(cluster, news.number(), () -> observer.view(cluster)))
                 .isPresent();
     }
 

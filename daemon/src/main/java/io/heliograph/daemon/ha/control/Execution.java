@@ -81,7 +81,7 @@ final class Execution {
     private String fencing = "";
 
     private boolean hasRecordedBlocker;
-    /** The first of the {@link #steps} are on their way to the log. */
+    /** Whether a commit of {@link #steps} is in flight. */
     private boolean isRecording;
     /** What the other nodes are to show; null while the reparent makes progress. */
     private @Nullable Blocker waitingFor;
@@ -206,7 +206,7 @@ final class Execution {
     private Duration pause(Reparent reparent, List<Action.Run> repeated) {
         Duration elapsed = attempt.elapsed(context.moment());
         if (reparent.phase() == Reparent.Phase.REPOINTING) {
-            Duration interval = haveWritesResumed(reparent) ? REPOINTING_INTERVAL : RESUMPTION_INTERVAL;
+            Duration interval = reparent.with(steps).awaitsFirstCommit() ? RESUMPTION_INTERVAL : REPOINTING_INTERVAL;
             return repeated.isEmpty() ? interval : RETRY_INTERVAL;
         }
         if (attempt.isWaitingForHook()
@@ -307,7 +307,8 @@ final class Execution {
                                 Blocker.Kind.WAITING,
                                 server,
                                 TimelineText.stillExecuting(server, operation, alias),
-                                "")))
+                                // a fence can hang for good, and a failover can do without it
+                                operation instanceof Operation.Fence ? symptom.command() : "")))
                 .findFirst();
     }
 
@@ -346,9 +347,7 @@ final class Execution {
         if (round.cluster().isDemoting()
                 && Step.startOfOutage(reparent.with(steps).timeline()).isEmpty()) {
             round.startOfOutage().ifPresent(step -> steps.add(0, step));
-        } else if (reparent.phase() == Reparent.Phase.REPOINTING
-                && !haveWritesResumed(reparent)
-                && round.roles().canMasterCommit()) {
+        } else if (reparent.with(steps).awaitsFirstCommit() && round.roles().canMasterCommit()) {
             steps.add(writesResumed(
                     reparent, context.now().millisAt(round.sample().sent())));
             logOutage(reparent.with(steps));
@@ -359,13 +358,9 @@ final class Execution {
         return new Step(millis, Step.Type.WRITES_RESUMED, reparent.to() + " can commit");
     }
 
-    private boolean haveWritesResumed(Reparent reparent) {
-        return Step.first(Step.Type.WRITES_RESUMED, reparent.with(steps).timeline())
-                .isPresent();
-    }
-
     private void logOutage(Reparent reparent) {
-        if (haveWritesResumed(reparent) && !reparent.to().equals(reparent.from())) {
+        if (Step.first(Step.Type.WRITES_RESUMED, reparent.timeline()).isPresent()
+                && !reparent.to().equals(reparent.from())) {
             String bound = Step.isOutageLowerBound(reparent.timeline()) ? "at least " : "";
             String outage = Step.outageMillis(reparent.timeline())
                     .map(millis -> String.format(Locale.ROOT, " in %s%.1f s", bound, millis / 1000.0))

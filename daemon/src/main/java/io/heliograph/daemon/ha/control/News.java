@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class News {
 
     /** After this time, there is news in any case. That limits the harm of an input that this class overlooks. */
-    private static final Duration MAX_SILENCE = Duration.ofMinutes(1);
+    private static final Duration MAX_VERSION_AGE = Duration.ofMinutes(1);
 
     /**
      * @param number changes with each news
@@ -61,7 +61,7 @@ final class News {
                 || !current.equals(logged)
                 || hasChanged(cluster, report)) {
             version++;
-            expiresAt = now.monotonic().plus(MAX_SILENCE);
+            expiresAt = now.monotonic().plus(MAX_VERSION_AGE);
             isSteady = isSteady(cluster, report);
         }
         logged = current;
@@ -105,7 +105,7 @@ final class News {
                     && now.history().isReplaced() == before.history().isReplaced()
                     && now.history().isSourceSilent() == before.history().isSourceSilent()
                     && (now.isReachable()
-                            ? OrdinaryProgress.explains(before.server(), now.server(), master)
+                            ? OrdinaryProgress.isOnlyDifference(before.server(), now.server(), master)
                             : now.note().equals(before.note()));
             if (!isAlike) {
                 return true;

@@ -163,8 +163,8 @@ final class ProbeScheduler implements ClusterController.Probes {
         /** When this node first saw its revision. */
         private Moment publishedAt = context.moment();
 
-        /** The same, or later if its servers have since changed only as that publication demands. */
-        private Moment explainedAt = publishedAt;
+        /** The last publication, or the last change of a server that followed from it. */
+        private Moment lastExpectedChangeAt = publishedAt;
         /**
          * When a probe result last changed. A new cluster starts as stable, so that thousands of new ones do not starve
          * each other.
@@ -197,7 +197,7 @@ final class ProbeScheduler implements ClusterController.Probes {
 
         /** Whether something has changed that the last publication does not explain. */
         boolean isUnpublished() {
-            return expeditedAt.isAfter(explainedAt);
+            return expeditedAt.isAfter(lastExpectedChangeAt);
         }
 
         /**
@@ -278,7 +278,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         Cluster cluster = clusters.computeIfAbsent(next.alias(), unused -> new Cluster(next));
         if (!next.revision().equals(cluster.registered.revision())) {
             cluster.publishedAt = context.moment();
-            cluster.explainedAt = context.moment();
+            cluster.lastExpectedChangeAt = context.moment();
         }
         cluster.registered = next;
         cluster.difference = null;
@@ -592,7 +592,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         for (Cluster cluster : List.copyOf(target.clusters)) {
             if (isChanged || cluster.histories.of(target.address, at).bypassesReadOnly()) {
                 if (isChanged && !cluster.isUnpublished() && followsFromReparent(cluster, target, before, status)) {
-                    cluster.explainedAt = context.moment();
+                    cluster.lastExpectedChangeAt = context.moment();
                 }
                 cluster.changedAt = context.moment();
                 cluster.expeditedAt = context.moment();
@@ -617,9 +617,9 @@ final class ProbeScheduler implements ClusterController.Probes {
         ServerStatus status = target.stall.observe(
                 probe, master.last.outcome().result().orElse(ServerStatus.UNKNOWN), master.last.at());
         cluster.largeTransaction.observe(cluster.registered, target.address, probe);
-        return status.blockedWrites() != null && cluster.largeTransaction.isInTransit(probe.received())
-                ? status.with(null)
-                : status;
+        ServerStatus.BlockedWrites blocked = status.blockedWrites();
+        boolean awaitsAck = blocked != null && blocked.cause() == ServerStatus.BlockedWrites.Cause.SEMI_SYNC_ACK;
+        return awaitsAck && cluster.largeTransaction.isInTransit(probe.received()) ? status.with(null) : status;
     }
 
     /**

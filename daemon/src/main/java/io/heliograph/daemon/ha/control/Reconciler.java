@@ -142,7 +142,7 @@ final class Reconciler {
      *
      * @param news see {@link News.Version#number}
      */
-    boolean isIdle(RegisteredCluster cluster, long news, Supplier<ClusterView> probes) {
+    boolean checkIdle(RegisteredCluster cluster, long news, Supplier<ClusterView> probes) {
         enter(cluster);
         return !hasWork.get(
                 memory.fingerprint(context.moment()).map(remembered -> List.of(news, remembered)),

@@ -159,7 +159,7 @@ public record Round(
      */
     public Optional<Step> startOfOutage() {
         HostPort old = reparent().from();
-        if (reparent().isFailover() && !isReachable(old)) {
+        if (reparent().isFailover() && !isReachable(old) && !probes.isReachable(old)) {
             return Optional.of(loss.startOfOutage(old, now.millis()));
         }
         return state.isBlank(cluster) || (isReachable(old) && !at(old).writable())

@@ -110,7 +110,9 @@ final class ServerRemoval {
         SemiSync semiSync = next.policy().semiSync();
         return semiSync.servers().stream()
                         .filter(server -> !cluster.servers().contains(server)
-                                || view.get(server).receiving())
+                                || (view.get(server).receiving()
+                                        && !cluster.isInMaintenance(server, System.currentTimeMillis())
+                                        && !cluster.roles().of(server).isDiverged()))
                         .count()
                 >= semiSync.requiredAcks();
     }

@@ -149,7 +149,8 @@ public record Conditions(
     // ---- transitions
 
     /**
-     * A reparent is shown in place of its intermediate states. A transition ends no condition that is shown already.
+     * A reparent is shown in place of its intermediate states. A transition hides no server's fault that is shown
+     * already.
      */
     private List<ActiveCondition> withoutIntermediateStates(List<ActiveCondition> all, ClusterStatus before) {
         return all.stream()

@@ -19,8 +19,8 @@ import java.util.Optional;
  */
 public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis) {
 
-    /** A master is probed more often than this, unless the nodes are down or overloaded. */
-    private static final long MAX_UNOBSERVED_MILLIS = 4_000;
+    /** The nodes take turns, and together probe a master more often than this. */
+    private static final long MAX_UNOBSERVED_MILLIS = 1_500;
 
     public static DataLoss of(List<MasterEvidence> evidence) {
         long alive =

@@ -160,16 +160,10 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
         }
         return Polling.await(end, 20, () -> {
                     Reparent current = find(node, alias, promoted.id());
-                    return !isPostPromoteDue(current) && !areCommitsWaiting(current);
+                    return current == null || (!isPostPromoteDue(current) && !current.awaitsFirstCommit());
                 })
                 .<@Nullable Reparent>thenApply(
                         inTime -> Objects.requireNonNullElse(find(node, alias, promoted.id()), promoted));
-    }
-
-    private static boolean areCommitsWaiting(@Nullable Reparent reparent) {
-        return reparent != null
-                && reparent.phase() == Reparent.Phase.REPOINTING
-                && Step.first(Step.Type.WRITES_RESUMED, reparent.timeline()).isEmpty();
     }
 
     private boolean isPostPromoteDue(@Nullable Reparent reparent) {

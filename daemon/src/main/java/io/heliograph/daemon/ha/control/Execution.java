@@ -381,11 +381,11 @@ final class Execution {
         }
         Step entered = all.get(all.size() - 1);
         if (entered.type() == Step.Type.PROMOTED && round.roles().canMasterCommit()) {
-            all.add(writesResumed(
-                    reparent,
-                    Math.max(
-                            entered.time(),
-                            context.now().millisAt(round.sample().sent()))));
+            boolean needsAcks =
+                    round.sample().value().get(reparent.to()).server().isSemiSyncMaster();
+            long seen = Math.max(
+                    entered.time(), context.now().millisAt(round.sample().sent()));
+            all.add(writesResumed(reparent, needsAcks ? seen : entered.time()));
         }
         all.sort(Comparator.comparingLong(Step::time)); // replicas are repointed during the promotion
 

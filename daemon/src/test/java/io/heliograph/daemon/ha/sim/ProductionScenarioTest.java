@@ -160,4 +160,27 @@ class ProductionScenarioTest extends Scenario {
 
         expectMaster(db2, 9_000);
     }
+
+    @Test
+    void when_the_fence_of_a_manual_failover_hangs_then_the_status_offers_to_force_it() {
+        startWithDb2AsMaster(Setup.asynchronous(MARIADB, 3));
+        db2.setDiskFull(true);
+        sim.run(20_000);
+        heliograph("failover orders");
+        sim.run(6_000);
+
+        assertThat(sim.status().conditions())
+                .anyMatch(each -> each.message().contains("is still waiting")
+                        && each.command().endsWith("--force"));
+    }
+
+    @Test
+    void when_the_new_master_needs_no_ack_then_the_outage_ends_with_its_promotion() {
+        startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
+        interfereOnce(db2, "change source", Simulation.Interference.late(3_000));
+        switchToDb3();
+        expectCompletion();
+
+        assertThat(reportedOutage()).isLessThan(150);
+    }
 }

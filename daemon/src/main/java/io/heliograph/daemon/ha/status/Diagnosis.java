@@ -138,6 +138,8 @@ public record Diagnosis(
             }
         }
         boolean isSilent = detection.condition() == Condition.NONE
+                // each replica has this condition by itself, unless it is in maintenance
+                || detection.condition() == Condition.REPLICA_PROBE_FAILED
                 || (detection.server() == null
                         && ofReplicas.stream().anyMatch(each -> each.kind() == detection.condition()));
         ActiveCondition ofMaster = isSilent ? null : explain(cluster, detection, view, millis);

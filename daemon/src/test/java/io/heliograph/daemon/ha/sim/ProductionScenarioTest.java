@@ -183,4 +183,17 @@ class ProductionScenarioTest extends Scenario {
 
         assertThat(reportedOutage()).isLessThan(150);
     }
+
+    /** MySQL responds with an error while it shuts down. */
+    @Test
+    void when_a_probe_of_a_replica_gets_an_error_then_that_is_a_condition_only_outside_its_maintenance() {
+        startWithDb2AsMaster(Setup.semiSync(MYSQL, 4));
+        sim.operator.pause(last, 20_000);
+        sim.run(3_000);
+        last.restart(true);
+        last.setOutOfConnections(true);
+
+        sim.expectAlways("no alarm", 15_000, () -> !sim.status().has(Condition.REPLICA_PROBE_FAILED));
+        sim.expect("an alarm", 8_000, () -> sim.status().has(Condition.REPLICA_PROBE_FAILED));
+    }
 }

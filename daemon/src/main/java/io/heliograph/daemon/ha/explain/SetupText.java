@@ -86,6 +86,6 @@ public final class SetupText {
     public static String hasNotLeft(String alias, List<HostPort> servers) {
         return "no server was removed, because the semi-sync set still has "
                 + servers.stream().map(HostPort::toString).collect(Collectors.joining(", ")) + "; see "
-                + Commands.show(alias) + ", or add --force to give up the protection";
+                + Commands.show(alias) + ", or add --force to end the protection";
     }
 }

@@ -4,6 +4,7 @@ import io.heliograph.command.Command;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.ServerState;
+import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -52,7 +53,10 @@ public final class LossMeasurement {
     private static Optional<Command.RecordLoss> measure(
             MasterChange failover, RegisteredCluster cluster, ServerStatus old, ServerStatus master) {
         // a master with the same id reuses the GTIDs of the lost transactions
-        if (old.id().equals(master.id())
+        boolean hasSharedId = old.id().equals(master.id())
+                || (cluster.roles().of(failover.from()).verdict() instanceof Verdict.Diverged diverged
+                        && diverged.cause() == Verdict.Cause.DUPLICATE_ID);
+        if (hasSharedId
                 || Replicas.hasChangedIdentity(
                         cluster,
                         failover.from(),

@@ -8,6 +8,7 @@ import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.fsm.MasterChange;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -295,5 +296,27 @@ class LossScenarioTest extends Scenario {
         heliograph("resume");
 
         expectLastToBeSuspectOnItsReturn();
+    }
+
+    @Test
+    void when_the_old_master_has_written_with_the_id_of_its_successor_then_no_loss_is_measured() {
+        start(Setup.asynchronous(MARIADB, 2));
+        sim.operator.pause(null, HOUR);
+        db2.restartWithIdOf(db1);
+        db1.beginReadOnly();
+        sim.run(3_000);
+        heliograph("failover orders --candidate db2:3306 --force");
+        expectMaster(db2);
+        sim.run(5_000);
+        db2.restartWithId(db2.index());
+        sim.run(5_000);
+        heliograph("failover orders --candidate db1:3306 --force");
+        expectMaster(db1);
+        sim.run(5_000);
+
+        assertThat(sim.log.state().history().all())
+                .last()
+                .extracting(MasterChange::loss)
+                .isNull();
     }
 }

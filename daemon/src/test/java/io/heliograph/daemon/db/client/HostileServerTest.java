@@ -233,7 +233,10 @@ class HostileServerTest {
         return join(packets.toArray(byte[][]::new));
     }
 
-    /** Responds to the role query, and then to the replication status query. */
+    /**
+     * Responds to the role query, and then to two queries for the replication status. The client must ignore the first
+     * result, because the handshake has named another product.
+     */
     private void respond(Map<String, String> role, List<Map<String, String>> sources) {
         Thread thread = new Thread(() -> {
             while (!server.isClosed()) {
@@ -241,7 +244,8 @@ class HostileServerTest {
                         DataInputStream in = new DataInputStream(client.getInputStream());
                         OutputStream out = client.getOutputStream()) {
                     out.write(mysql());
-                    for (byte[] response : List.of(LOGGED_IN, result(List.of(role)), result(sources))) {
+                    for (byte[] response :
+                            List.of(LOGGED_IN, result(List.of(role)), result(List.of()), result(sources))) {
                         int length = Integer.reverseBytes(in.readInt()) & 0xFFFFFF;
                         in.readNBytes(length);
                         out.write(response);

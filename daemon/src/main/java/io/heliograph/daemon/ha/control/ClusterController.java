@@ -312,6 +312,11 @@ final class ClusterController {
         return forecasts;
     }
 
+    /** Whether the master's commits wait only because a semi-sync replica is receiving a large transaction. */
+    boolean isLargeTransactionInTransit() {
+        return reconciler.memory().isLargeTransactionInTransit(context.moment());
+    }
+
     /** For {@link Report#deadMasters}; empty while this node reaches the master. */
     Optional<MasterEvidence> evidence() {
         return observer.cluster().flatMap(cluster -> Optional.ofNullable(

@@ -144,7 +144,7 @@ public final class Controller {
         this.settings = settings;
         this.context = new Context(state, settings.failoverLimit());
         context.setKinds(settings.kinds());
-        this.probes = new ProbeScheduler(context, settings, this::onProbe);
+        this.probes = new ProbeScheduler(context, settings, this::onProbe, this::isLargeTransactionInTransit);
         this.monitor = new Monitor(context, settings.blankAfter(), probes, this::onRound);
     }
 
@@ -363,6 +363,11 @@ public final class Controller {
         catchUp(alias);
         control(alias, controller -> controller.onProbe(server, result));
         refreshSoon(alias);
+    }
+
+    private boolean isLargeTransactionInTransit(String alias) {
+        Entry entry = clusters.get(alias);
+        return entry != null && entry.controller != null && entry.controller.isLargeTransactionInTransit();
     }
 
     private void onRound(String alias, Sample<List<Report>> reports, boolean isMasterDead, @Nullable Duration silence) {

@@ -17,7 +17,6 @@ import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.KnownServers;
-import io.heliograph.daemon.ha.topology.LargeTransaction;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.ServerNames;
 import io.heliograph.fsm.RegisteredCluster;
@@ -35,6 +34,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -152,7 +152,7 @@ final class ProbeScheduler implements ClusterController.Probes {
     /** What this node knows of a cluster. */
     private final class Cluster {
         private final ServerHistory.Tracker histories = new ServerHistory.Tracker();
-        private final LargeTransaction largeTransaction = new LargeTransaction();
+
         private final News news = new News();
         private final Memo<Difference> comparison = new Memo<>();
         private RegisteredCluster registered;
@@ -234,6 +234,7 @@ final class ProbeScheduler implements ClusterController.Probes {
     private final Context context;
     private final Controller.Settings settings;
     private final Listener listener;
+    private final Predicate<String> hasLargeTransaction;
     private final Overload overload;
     private final long replicaIntervalNanos;
     private final Map<String, Cluster> clusters = new LinkedHashMap<>();
@@ -260,10 +261,13 @@ final class ProbeScheduler implements ClusterController.Probes {
     /** Those among them that {@link Cluster#awaitsPromotion await a promotion}. */
     private int awaitingPromotion;
 
-    ProbeScheduler(Context context, Controller.Settings settings, Listener listener) {
+    /** @param hasLargeTransaction by alias, see {@link ClusterController#isLargeTransactionInTransit} */
+    ProbeScheduler(
+            Context context, Controller.Settings settings, Listener listener, Predicate<String> hasLargeTransaction) {
         this.context = context;
         this.settings = settings;
         this.listener = listener;
+        this.hasLargeTransaction = hasLargeTransaction;
         this.overload = new Overload(context);
         this.replicaIntervalNanos = Math.min(settings.replicaInterval().toNanos(), MAX_REPLICA_INTERVAL.toNanos());
     }
@@ -469,15 +473,28 @@ final class ProbeScheduler implements ClusterController.Probes {
             return;
         }
         target.isSlow = true;
-        for (Cluster cluster : target.clusters) {
-            if (!target.isUnreachable()
-                    && cluster.registered.policy().isAutomatic()
-                    && cluster.registered.master().address().equals(target.address)) {
+        if (!target.isUnreachable()) {
+            probeReplicasSoon(target);
+        }
+    }
+
+    /** Does nothing unless this is the master of a cluster with automatic failover. */
+    private void probeReplicasSoon(Target master) {
+        for (Cluster cluster : master.clusters) {
+            if (cluster.registered.policy().isAutomatic()
+                    && cluster.registered.master().address().equals(master.address)) {
                 cluster.servers.stream()
-                        .filter(replica -> !inFlight.containsKey(replica))
+                        .filter(replica -> !replica.equals(master) && !inFlight.containsKey(replica))
                         .forEach(this::probeSoon);
             }
         }
+    }
+
+    /** Whether commits wait for connected replicas. Only their probes show whether a large transaction is the cause. */
+    private static boolean awaitsTransfer(ServerStatus before, ServerStatus now) {
+        return now.waitingCommits() > 0
+                && !now.lacksSemiSyncClients()
+                && now.position().equals(before.position());
     }
 
     boolean isOverloaded() {
@@ -577,6 +594,9 @@ final class ProbeScheduler implements ClusterController.Probes {
                 .orElse(sample.value());
         ServerStatus status = outcome.value();
         if (status != null) {
+            if (awaitsTransfer(target.identity, status)) {
+                probeReplicasSoon(target);
+            }
             target.identity = status;
             averageLatencyNanos +=
                     (sample.received().since(sample.sent()).toNanos() - averageLatencyNanos) / LATENCY_SAMPLES;
@@ -616,10 +636,10 @@ final class ProbeScheduler implements ClusterController.Probes {
         }
         ServerStatus status = target.stall.observe(
                 probe, master.last.outcome().result().orElse(ServerStatus.UNKNOWN), master.last.at());
-        cluster.largeTransaction.observe(cluster.registered, target.address, probe);
+
         ServerStatus.BlockedWrites blocked = status.blockedWrites();
         boolean awaitsAck = blocked != null && blocked.cause() == ServerStatus.BlockedWrites.Cause.SEMI_SYNC_ACK;
-        return awaitsAck && cluster.largeTransaction.isInTransit(probe.received()) ? status.with(null) : status;
+        return awaitsAck && hasLargeTransaction.test(cluster.registered.alias()) ? status.with(null) : status;
     }
 
     /**

@@ -294,7 +294,8 @@ public final class RoleMemory {
         return lacksAcks.heldFor(duration);
     }
 
-    boolean isLargeTransactionInTransit(Moment now) {
+    /** See {@link LargeTransaction#isInTransit}. */
+    public boolean isLargeTransactionInTransit(Moment now) {
         return largeTransaction.isInTransit(now);
     }
 

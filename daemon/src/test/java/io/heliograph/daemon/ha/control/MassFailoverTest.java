@@ -9,6 +9,7 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
 import io.heliograph.command.ServerState;
+import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Condition;
@@ -316,5 +317,21 @@ class MassFailoverTest {
         server(node.cluster("c0").master().address()).kill();
         runFor(Duration.ofSeconds(1));
         assertThat(node.ask(new Query.OwnReport(Set.of())).changed()).containsExactly("c0");
+    }
+
+    @Test
+    void when_other_failovers_wait_then_the_end_of_an_outage_is_still_recorded_at_once() {
+        serversAt.keySet().forEach(address -> server(address).setConnectTime(600));
+        killAllMasters();
+        runUntil(() -> replaced() > 0, Duration.ofSeconds(15));
+        List<String> first = masters.keySet().stream().filter(this::isReplaced).toList();
+
+        runFor(Duration.ofSeconds(2));
+
+        assertThat(begun()).isLessThan(CLUSTERS);
+        assertThat(first).allSatisfy(alias -> assertThat(
+                        node.cluster(alias).reparentOrNull().timeline())
+                .extracting(Step::type)
+                .contains(Step.Type.WRITES_RESUMED));
     }
 }

@@ -6,21 +6,173 @@ import static org.assertj.core.api.Assertions.within;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Busy and distant servers, large transactions, and the reported outage. Each cluster has had a failover before. */
 class ProductionScenarioTest extends Scenario {
+    /** What else is true of the cluster while its master is replaced. */
+    enum Circumstance {
+        OLD_MASTER_DEAD,
+        OLD_MASTER_DIVERGED,
+        PAUSE,
+        REPLICA_IN_MAINTENANCE,
+        REPLICA_DOWN,
+        NEW_LEADER_WHILE_DEMOTING,
+        NEW_LEADER_WHILE_PROMOTING,
+        NEW_LEADER_WHILE_REPOINTING
+    }
+
+    /** @param server null for a condition of the whole cluster */
+    private record Shown(Condition kind, @Nullable HostPort server) {}
+
+    /**
+     * The conditions that any node has shown since {@link #startBusyAndDistant}, and not before, with their messages.
+     */
+    private final Map<Shown, String> newConditions = new HashMap<>();
+
+    private long lastCommitOfDb2;
+    private long firstCommitOfDb3 = Long.MAX_VALUE;
+
     /** Commits 1,500 transactions a second on {@code db2}, until it is demoted. */
     private void keepMasterBusy() {
         if (db2.isWritable()) {
             for (int i = 0; i < 15; i++) {
-                db2.write(transaction -> {});
+                db2.write(transaction -> lastCommitOfDb2 = sim.now());
             }
             sim.after(10, this::keepMasterBusy);
         }
+    }
+
+    private void writeToDb3UntilItCommits() {
+        if (firstCommitOfDb3 == Long.MAX_VALUE) {
+            sim.db(3).write(transaction -> firstCommitOfDb3 = Math.min(firstCommitOfDb3, sim.now()));
+            sim.after(10, this::writeToDb3UntilItCommits);
+        }
+    }
+
+    private Map<Shown, String> conditionsOfAllNodes() {
+        Map<Shown, String> shown = new HashMap<>();
+        sim.nodes.forEach(node -> node.status()
+                .conditions()
+                .forEach(each -> shown.put(new Shown(each.kind(), each.server()), each.message())));
+        return shown;
+    }
+
+    /**
+     * Starts five servers with round trips of 70 ms. {@code db2} is the master, and {@code db3} the preferred
+     * candidate.
+     */
+    private void startBusyAndDistant(String version, Circumstance circumstance) {
+        startWithDb2AsMaster(Setup.semiSync(version, 5));
+        sim.operator.prefer(sim.db(3));
+        Arrays.fill(sim.distanceMillis, 35);
+        for (SimServer server : sim.servers.all()) {
+            server.setReceiveLag(70);
+            server.setConnectTime(700);
+        }
+        switch (circumstance) {
+            case OLD_MASTER_DEAD -> {}
+            case OLD_MASTER_DIVERGED -> {
+                db1.restart(true);
+                db1.writeAsAdmin(transaction -> {});
+                sim.expect("db1 has diverged", 10_000, () -> stateOf(db1).isDiverged());
+            }
+            case PAUSE -> sim.operator.pause(null, HOUR);
+            case REPLICA_IN_MAINTENANCE -> sim.operator.pause(last, HOUR);
+            case REPLICA_DOWN -> last.kill();
+            case NEW_LEADER_WHILE_DEMOTING -> changeLeaderIn(Reparent.Phase.DEMOTING);
+            case NEW_LEADER_WHILE_PROMOTING -> changeLeaderIn(Reparent.Phase.PROMOTING);
+            case NEW_LEADER_WHILE_REPOINTING -> changeLeaderIn(Reparent.Phase.REPOINTING);
+        }
+        sim.run(15_000);
+        Set<Shown> before = conditionsOfAllNodes().keySet();
+        sim.every(20, () -> {
+            conditionsOfAllNodes().forEach(newConditions::putIfAbsent);
+            newConditions.keySet().removeAll(before);
+        });
+        keepMasterBusy();
+        writeToDb3UntilItCommits();
+        sim.run(1_500);
+    }
+
+    /** Elects another leader in this phase, once writes have stopped. */
+    private void changeLeaderIn(Reparent.Phase phase) {
+        sim.await(
+                1,
+                () -> !db2.isWritable() && sim.reparent().phase() == phase,
+                HOUR,
+                () -> sim.log.elect(sim.nodes.get(1)),
+                () -> {});
+    }
+
+    private void expectReportedOutageToBeMeasuredOne(Circumstance circumstance) {
+        expectMaster(sim.db(3));
+        expectCompletion();
+        sim.run(5_000);
+        long measured = firstCommitOfDb3 - lastCommitOfDb2;
+        List<Step> timeline = sim.reparent().timeline();
+        assertThat(sim.log.term()).isEqualTo(circumstance.name().startsWith("NEW_LEADER") ? 2 : 1);
+        assertThat(reportedOutage()).as("%s", timeline).isCloseTo(measured, within(Math.max(300, measured / 5)));
+        // the time of a demotion reaches the log only with the publication
+        boolean isStartUnknown = circumstance == Circumstance.NEW_LEADER_WHILE_DEMOTING
+                && !sim.reparent().isFailover();
+        assertThat(Step.isOutageLowerBound(timeline)).as("%s", timeline).isEqualTo(isStartUnknown);
+    }
+
+    static Stream<Arguments> circumstances() {
+        return Stream.of(MARIADB, MYSQL)
+                .flatMap(version -> Stream.of(Circumstance.values()).map(each -> Arguments.of(version, each)));
+    }
+
+    @Tag("ha")
+    @ParameterizedTest
+    @MethodSource("circumstances")
+    void when_a_busy_and_distant_master_is_switched_over_then_the_outage_and_the_conditions_are_true(
+            String version, Circumstance circumstance) {
+        startBusyAndDistant(version, circumstance);
+
+        heliograph("switchover orders --candidate db3:3306");
+
+        expectReportedOutageToBeMeasuredOne(circumstance);
+        assertThat(newConditions).containsOnlyKeys(new Shown(Condition.SWITCHOVER_RUNNING, null));
+    }
+
+    @Tag("ha")
+    @ParameterizedTest
+    @MethodSource("circumstances")
+    void when_a_busy_and_distant_master_crashes_then_the_outage_and_the_conditions_are_true(
+            String version, Circumstance circumstance) {
+        startBusyAndDistant(version, circumstance);
+
+        db2.kill();
+        if (circumstance == Circumstance.PAUSE) {
+            sim.expectAlways("no failover begins", 10_000, () -> !sim.cluster().isReparenting());
+            heliograph("failover orders");
+        }
+
+        expectReportedOutageToBeMeasuredOne(circumstance);
+        assertThat(newConditions.remove(new Shown(Condition.DEAD_REPLICA, db2.address())))
+                .isNotNull();
+        newConditions.values().removeIf(message -> message.contains("cooldown"));
+        assertThat(newConditions.keySet())
+                .as("%s", newConditions)
+                .extracting(Shown::kind)
+                .isSubsetOf(Condition.UNREACHABLE_MASTER, Condition.DEAD_MASTER, Condition.FAILOVER_RUNNING);
     }
 
     private void switchToDb3() {
@@ -195,5 +347,45 @@ class ProductionScenarioTest extends Scenario {
 
         sim.expectAlways("no alarm", 15_000, () -> !sim.status().has(Condition.REPLICA_PROBE_FAILED));
         sim.expect("an alarm", 8_000, () -> sim.status().has(Condition.REPLICA_PROBE_FAILED));
+    }
+
+    @Test
+    void when_the_old_master_refuses_only_the_admin_login_then_the_timeline_does_not_say_that_it_stopped_responding() {
+        startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
+        sim.operator.pause(null, HOUR);
+        sim.run(45_000);
+        db2.beginReadOnly();
+
+        heliograph("failover orders --force");
+        db2.setOutOfConnections(true);
+
+        expectMaster(last, 30_000);
+        assertThat(steps(Step.Type.WRITES_STOPPED)).isEmpty();
+        assertThat(Step.isOutageLowerBound(sim.reparent().timeline())).isTrue();
+    }
+
+    @Test
+    void when_the_disk_fills_up_during_a_large_transaction_then_the_blocked_writes_are_shown() {
+        startWithDb2AsMaster(Setup.semiSync(MYSQL, 3));
+        last.transferEndsAt = sim.now() + HOUR;
+        sim.run(3_000);
+
+        db2.setDiskFull(true);
+
+        sim.expect("the condition", 9_000, () -> sim.status().has(Condition.WRITES_BLOCKED));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_replicas_are_probed_rarely_then_no_node_takes_a_large_transaction_for_blocked_writes(String version) {
+        Setup setup = Setup.semiSync(version, 3);
+        setup.replicaInterval = Duration.ofSeconds(8);
+        startWithDb2AsMaster(setup);
+        sim.run(60_000);
+
+        last.transferEndsAt = sim.now() + 20_000;
+
+        sim.expectAlways("no alarm", 22_000, () -> sim.nodes.stream()
+                .noneMatch(node -> node.status().has(Condition.WRITES_BLOCKED)));
     }
 }

@@ -978,7 +978,7 @@ public final class SimServer {
     }
 
     /** How long a receiver needs from its start to its connection. */
-    void setConnectTime(long millis) {
+    public void setConnectTime(long millis) {
         connectMillis = millis;
     }
 

@@ -25,6 +25,7 @@ import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.heliograph.daemon.db.Flavor;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.node.ProcessFailStop;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
@@ -356,6 +357,17 @@ class ArchitectureTest {
     @Test
     void when_the_command_line_talks_to_a_server_then_without_jetty() {
         hold(in(DAEMON + ".cli..").should().dependOnClassesThat().resideInAPackage("org.eclipse.jetty.."));
+    }
+
+    @Test
+    void when_a_handler_reads_or_writes_json_then_through_records() {
+        GivenClassesConjunction handlers = in(DAEMON + ".http.v1", DAEMON + ".http.write", DAEMON + ".admin")
+                .and()
+                .haveNameNotMatching(".*\\.(NodesApi|StatusApi|OverviewApi|Headline|OldMaster)(\\$.*)?");
+        hold(handlers.should().dependOnClassesThat().resideInAnyPackage("com.fasterxml.jackson.databind.."));
+        hold(handlers.should()
+                .callMethodWhere(
+                        target(owner(equivalentTo(Json.class))).and(target(nameMatching("object|array|list|tree")))));
     }
 
     @Test

@@ -3,13 +3,16 @@ package io.heliograph.daemon.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.admin.Declaration;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.config.ConfigurationSource;
 import io.heliograph.daemon.config.Section;
-import io.heliograph.daemon.http.v1.Declaration;
+import io.heliograph.daemon.http.server.HttpProblem;
+import io.heliograph.daemon.http.server.Json;
 import io.heliograph.net.HostPort;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -102,8 +105,8 @@ final class ClustersFile {
             block.problem(
                     SERVERS, "should list the master and its replicas; an unmonitored cluster is {}, without settings");
         }
-        boolean hasServers = !addresses.isEmpty()
-                && check(() -> Declaration.canonical(declaration), message -> block.problem(SERVERS, message));
+        boolean hasServers =
+                !addresses.isEmpty() && check(() -> canonical(declaration), message -> block.problem(SERVERS, message));
         ObjectNode settings = hasServers
                 ? declaration
                 : standIn(addresses.stream()
@@ -141,7 +144,7 @@ final class ClustersFile {
                     "does not belong in the file, because a failover changes it; list it under servers, or use heliograph publish");
         }
         block.done();
-        clusters.put(alias, hasServers ? Declaration.canonical(settings) : ApiClient.object());
+        clusters.put(alias, hasServers ? canonical(settings) : ApiClient.object());
     }
 
     /** Returns the valid items of {@code servers}, as {@code HOST:PORT[@DC]}. */
@@ -191,12 +194,26 @@ final class ClustersFile {
 
     /** Sets these fields of a valid declaration if it stays valid; otherwise reports why not, and returns false. */
     static boolean merge(ObjectNode declaration, ObjectNode fields, Consumer<String> report) {
-        boolean isValid =
-                check(() -> Declaration.canonical(declaration.deepCopy().setAll(fields)), report);
+        boolean isValid = check(() -> canonical(declaration.deepCopy().setAll(fields)), report);
         if (isValid) {
             declaration.setAll(fields);
         }
         return isValid;
+    }
+
+    /**
+     * Returns a declaration in the form of {@link Declaration#of}, in which the nodes list it.
+     *
+     * @throws IllegalArgumentException with one line about the first invalid field
+     */
+    static ObjectNode canonical(ObjectNode declaration) {
+        try {
+            Optional<ClusterSettings> settings = HttpProblem.require(
+                    Json.bind(declaration, Declaration.class).settings());
+            return (ObjectNode) Json.tree(Declaration.of(settings.orElse(null)));
+        } catch (HttpProblem e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
     }
 
     private static boolean check(Runnable check, Consumer<String> report) {

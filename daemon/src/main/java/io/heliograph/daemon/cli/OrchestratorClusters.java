@@ -8,7 +8,6 @@ import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.StreamingJson;
 import io.heliograph.daemon.config.OrchestratorImport;
-import io.heliograph.daemon.http.v1.Declaration;
 import io.heliograph.daemon.text.SafeText;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
@@ -188,7 +187,7 @@ final class OrchestratorClusters {
             note.accept("has no replica, so it is unmonitored, and waits for heliograph publish");
             return ApiClient.object();
         }
-        ObjectNode declaration = Declaration.canonical(new RequestBody()
+        ObjectNode declaration = ClustersFile.canonical(new RequestBody()
                 .list(
                         "servers",
                         instances
@@ -228,7 +227,7 @@ final class OrchestratorClusters {
                     ApiClient.object().put("sameDcOnly", true),
                     reason -> note.accept("same-dc-only " + reason));
         }
-        return Declaration.canonical(declaration);
+        return ClustersFile.canonical(declaration);
     }
 
     private static HostPort address(JsonNode instance) {

@@ -37,7 +37,13 @@ public final class StoreEpochs {
      * @param fenced whether the store rejects this group's revisions now
      * @param problem why the store could not be read, empty if it could
      */
-    public record StoreEpoch(long epoch, String owner, boolean otherGroup, boolean fenced, String problem) {}
+    public record StoreEpoch(long epoch, String owner, boolean otherGroup, boolean fenced, String problem) {
+
+        /** Whether the store rejects the writes of this group, which has that epoch. */
+        public boolean fences(long groupEpoch) {
+            return fenced || (otherGroup && epoch >= groupEpoch);
+        }
+    }
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreEpochs.class);
 

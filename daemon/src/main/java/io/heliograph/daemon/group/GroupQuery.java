@@ -54,7 +54,7 @@ public final class GroupQuery<Q, A> {
     private static final ThreadPoolExecutor EXECUTOR = executor();
 
     /** Jackson mix-in that encodes an address as a JSON string. */
-    private interface HostPortText {
+    public interface HostPortText {
 
         @Override
         @JsonValue

@@ -1,5 +1,8 @@
 package io.heliograph.daemon.http;
 
+import io.heliograph.daemon.admin.ClusterSetup;
+import io.heliograph.daemon.admin.Declarations;
+import io.heliograph.daemon.admin.PublishCheck;
 import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.config.Reload;
 import io.heliograph.daemon.delivery.StoreEpochs;
@@ -29,7 +32,6 @@ import io.heliograph.daemon.http.v1.NotifyApi;
 import io.heliograph.daemon.http.v1.OverviewApi;
 import io.heliograph.daemon.http.v1.PausesApi;
 import io.heliograph.daemon.http.v1.PendingApi;
-import io.heliograph.daemon.http.v1.PublishCheck;
 import io.heliograph.daemon.http.v1.RebuildApi;
 import io.heliograph.daemon.http.v1.RejoinApi;
 import io.heliograph.daemon.http.v1.ReloadApi;
@@ -72,6 +74,8 @@ public final class HttpApi {
 
         ClusterJson json = new ClusterJson(node, controller);
         DryRuns dryRuns = new DryRuns(node, controller);
+        ClusterSetup setup = new ClusterSetup(node.id(), node::state, controller, service);
+        Declarations declarations = new Declarations(node.id(), node::state, controller, service, setup);
         Router router = new Router();
         nodes.addTo(router);
         StatusApi status = new StatusApi(node, nodes, controller);
@@ -81,17 +85,17 @@ public final class HttpApi {
                         service,
                         writes,
                         json,
-                        new PublishCheck(node, controller, service),
-                        new ClusterRename(node, service, controller))
+                        new PublishCheck(node.log(), node::state, node.caughtUp(), controller, service),
+                        new ClusterRename(node, service, controller),
+                        setup)
                 .addTo(router);
         new EntriesApi(node, service, writes).addTo(router);
         new LeaderApi(node.log()).addTo(router);
         new SnapshotsApi(node).addTo(router);
-        SettingsApi settings = new SettingsApi(node, controller, service, writes, json, dryRuns);
-        settings.addTo(router);
-        new DeclarationsApi(node, controller, service, writes, settings).addTo(router);
+        new SettingsApi(node, setup, service, writes, json, dryRuns).addTo(router);
+        new DeclarationsApi(node, writes, declarations).addTo(router);
         new TopologyApi(node, controller, service, writes).addTo(router);
-        new DoctorApi(node, controller).addTo(router);
+        new DoctorApi(node, controller, declarations).addTo(router);
         new ReparentApi(node, service, writes, json).addTo(router);
         new AbortApi(node, controller, service, writes, dryRuns).addTo(router);
         new RejoinApi(node, controller, service, writes).addTo(router);

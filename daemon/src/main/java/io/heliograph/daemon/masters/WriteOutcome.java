@@ -61,9 +61,20 @@ public sealed interface WriteOutcome {
      * @param reason reason of the state machine; null if the write did not get that far
      * @param message one line for the operator
      * @param actual the cluster's master, if it is the reason
+     * @param problems the causes, one line each; empty if the message has them
      */
-    record Refused(CommandResult.@Nullable Reason reason, String message, @Nullable HostPort actual)
-            implements WriteOutcome {
+    record Refused(
+            CommandResult.@Nullable Reason reason, String message, @Nullable HostPort actual, List<String> problems)
+            implements Refusal {
+
+        public Refused(CommandResult.@Nullable Reason reason, String message, @Nullable HostPort actual) {
+            this(reason, message, actual, List.of());
+        }
+
+        /** Rejected before the state machine, for several causes. */
+        public Refused(String message, List<String> problems) {
+            this(null, message, null, problems);
+        }
 
         /** Rejected before the state machine. */
         public Refused(String message) {
@@ -91,4 +102,14 @@ public sealed interface WriteOutcome {
      * @param message one line for the operator
      */
     record Unknown(String message) implements WriteOutcome {}
+
+    /** A value of the request is invalid, or contradicts another one; nothing was written. */
+    record Invalid(String message) implements Refusal {}
+
+    /** The outcomes with which a rule refuses a request. */
+    sealed interface Refusal extends WriteOutcome {
+
+        /** One line for the operator. */
+        String message();
+    }
 }

@@ -66,6 +66,31 @@ class BadRequestTest {
         expect(node.client.call("PUT", "/v1/clusters/orders", body), 400, detail);
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            textBlock =
+                    """
+                    clusters/a/failover   | 'dryRun':null              | the field dryRun should be true or false
+                    clusters/a/failover   | 'force':'true'             | the field force should be true or false
+                    clusters/a/failover   | 'force':1                  | the field force should be true or false
+                    clusters/a/failover   | 'maxLostTransactions':'1'  | should be a whole number from 0
+                    clusters/a/failover   | 'maxLostTransactions':1e30 | should be a whole number from 0
+                    clusters/a/switchover | 'allowUsers':[1]           | each value of the field allowUsers should be text
+                    discover              | 'servers':[null]           | each value of the field servers should be text
+                    clusters/a/abort      | 'expectedPhase':0          | the field expectedPhase should be text
+                    clusters/a/abort      | 'expectedId':1             | must be given together
+                    clusters/a/doctor     | 'declaration':{'x':1}      | the field declaration has an unknown field x
+                    clusters/a/doctor     | 'declaration':{'dataCentres':{'x':'dc1'}} | the field dataCentres: 'x' is not host:port
+                    tokens                | 'name':'a','role':'boss'   | the field role should be read, write or admin, not 'boss'
+                    tokens                | 'name':'a','role':'write','clusters':null | should be a list with values
+                    tokens                | 'name':'a','role':'write','clusters':[]   | should be a list with values
+                    """)
+    void when_a_value_does_not_fit_its_field_then_it_is_not_converted(String path, String fields, String detail) {
+        expect(node.client.call("POST", "/v1/" + path, "{" + fields.replace('\'', '"') + "}"), 400, detail);
+    }
+
     /** As an empty list, it would allow the promotion of the very server that the operator has excluded. */
     @Test
     void when_a_list_of_servers_is_one_string_then_it_is_rejected() {

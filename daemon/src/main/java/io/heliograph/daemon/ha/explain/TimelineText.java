@@ -1,10 +1,13 @@
 package io.heliograph.daemon.ha.explain;
 
 import io.heliograph.command.MeasuredLoss;
+import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.fsm.MasterChange;
 import io.heliograph.net.HostPort;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The steps of a switchover or failover, and what it waits for. Each is one line without a full stop. */
@@ -196,5 +199,24 @@ public final class TimelineText {
 
     public static String outageFound(HostPort master) {
         return "applications could no longer write to " + master;
+    }
+
+    /** Returns "switchover" or "failover". */
+    public static String operation(Reparent reparent) {
+        return reparent.isFailover() ? "failover" : "switchover";
+    }
+
+    /**
+     * Returns what a change of master has lost; null for nothing. The measurement comes first, because it corrects what
+     * was known during the failover.
+     *
+     * @param reported what the timeline says was lost; null for nothing
+     */
+    public static @Nullable String dataLoss(MasterChange change, @Nullable String reported) {
+        MeasuredLoss loss = change.loss();
+        return loss == null || (loss.count() == 0 && reported == null)
+                ? reported
+                : measuredLoss(change.from(), loss) + ". During the failover: "
+                        + Objects.requireNonNullElse(reported, "no acknowledged write was lost");
     }
 }

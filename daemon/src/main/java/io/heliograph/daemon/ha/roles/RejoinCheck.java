@@ -86,6 +86,25 @@ public final class RejoinCheck {
                         Commands.rebuild(cluster.alias(), server)));
     }
 
+    /** Whether the server replicates from the master already, so that a rejoin would change nothing. */
+    public static boolean isUnnecessary(RegisteredCluster cluster, ClusterView view, HostPort server) {
+        ProbeResult probe = view.get(server);
+        return cluster.master().address().equals(probe.source())
+                && !cluster.roles().isOutOfService(server)
+                && probe.receiving()
+                && probe.server().isReplicating();
+    }
+
+    /**
+     * Whether the rejoin waits for the end of a pause or maintenance. They postpone the repointing, but not the start
+     * of threads that the operator has asked for. Both times are in milliseconds since 1970.
+     */
+    public static boolean isPostponed(
+            RegisteredCluster cluster, ClusterView view, HostPort server, long pausedUntil, long now) {
+        return !cluster.master().address().equals(view.get(server).source())
+                && (pausedUntil > now || cluster.isInMaintenance(server, now));
+    }
+
     private static Optional<Blocker> blocker(Kind kind, HostPort server, String text) {
         return Optional.of(Blocker.about(kind, server, text));
     }

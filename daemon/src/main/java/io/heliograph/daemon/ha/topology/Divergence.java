@@ -13,6 +13,7 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides the {@link Verdict} of each MySQL or MariaDB server. No other class does.
@@ -363,5 +364,19 @@ public final class Divergence {
     /** Whether the log has the {@link #acceptedGtids} for the id that a server has now. */
     public boolean hasRecordedId(HostPort server) {
         return cluster.roles().of(server).identity().id().equals(idOf(server));
+    }
+
+    /** The errant transactions of a server, for display; null if they cannot be determined, and for the master. */
+    public static @Nullable GtidSet knownErrant(HostPort server, RegisteredCluster cluster, ClusterView view) {
+        ProbeResult probe = view.get(server);
+        if (server.equals(cluster.master().address())
+                || !probe.isReachable()
+                || cluster.monitoring().orElseThrow().kind() != Monitoring.Kind.MYSQL) {
+            return null;
+        }
+        Divergence divergence = of(cluster, view);
+        // during a reparent, the new master's last probe can predate the old master's last transactions
+        boolean isKnown = probe.source() != null || (divergence.hasLiveMaster() && !cluster.isReparenting());
+        return isKnown ? divergence.extraOn(server) : null;
     }
 }

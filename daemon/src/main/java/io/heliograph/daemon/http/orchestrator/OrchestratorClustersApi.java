@@ -6,6 +6,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.admin.Pauses;
+import io.heliograph.daemon.admin.Reparents;
 import io.heliograph.daemon.ha.explain.SetupText;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.runtime.LiveController;
@@ -76,7 +78,7 @@ public record OrchestratorClustersApi(
                         "GET",
                         "/api/disable-global-recoveries",
                         RouteAccess.WRITE,
-                        request -> pauseAll(request, PausesApi.LONGEST, "Globally disabled recoveries"))
+                        request -> pauseAll(request, Pauses.LONGEST, "Globally disabled recoveries"))
                 .add(
                         "GET",
                         "/api/enable-global-recoveries",
@@ -298,7 +300,7 @@ public record OrchestratorClustersApi(
         Reparent reparent = ReparentApi.awaitPromotion(
                         node, alias, committed.revision().index())
                 .join();
-        return reparent == null || !ReparentApi.isPromoted(reparent)
+        return reparent == null || !Reparents.isPromoted(reparent)
                 ? OrchestratorResponses.error(
                         reparent != null && reparent.to().equals(reparent.from())
                                 ? reparent.reason()
@@ -319,7 +321,7 @@ public record OrchestratorClustersApi(
         String text = request.path("duration").isEmpty() ? "1h" : request.path("duration");
         Duration time;
         try {
-            time = PausesApi.parseDuration(weeksAsDays(text));
+            time = Pauses.parseDuration(weeksAsDays(text));
         } catch (IllegalArgumentException e) {
             return failed("the duration " + e.getMessage());
         }

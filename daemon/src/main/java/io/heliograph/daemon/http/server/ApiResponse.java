@@ -3,12 +3,13 @@ package io.heliograph.daemon.http.server;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
- * An HTTP response. A handler cannot hold a body of unlimited size: a long list must be a {@link Json#list}, and a long
+ * An HTTP response. A handler cannot hold a body of unlimited size: a long list must be a {@link LazyList}, and a long
  * text must be {@link #large}. The dispatcher creates both within the limits of {@link LargeResponseLimiter}.
  *
  * @param contentType media type
@@ -52,6 +53,30 @@ public record ApiResponse(int status, String contentType, Body content, Map<Stri
         return json(200, body);
     }
 
+    /** A response with the status 200. {@link Json} describes how the record is written. */
+    public static ApiResponse ok(Record body) {
+        return json(200, body);
+    }
+
+    /** An array of at most {@value Json#MAX_ELEMENTS} elements, with the status 200. */
+    public static ApiResponse list(List<? extends Record> elements) {
+        return ok(Json.tree(elements));
+    }
+
+    /** An array of any length, with the status 200; see {@link Json#list(Stream)}. */
+    public static ApiResponse list(Stream<? extends Record> elements) {
+        return ok(Json.tree(elements));
+    }
+
+    /** An object whose field names are not fixed, with the status 200. */
+    public static ApiResponse map(Map<String, String> fields) {
+        return ok(Json.tree(fields));
+    }
+
+    public static ApiResponse json(int status, Record body) {
+        return json(status, Json.tree(body));
+    }
+
     public static ApiResponse json(int status, JsonNode body) {
         return new ApiResponse(status, JSON, new Tree(body), Map.of());
     }
@@ -60,7 +85,7 @@ public record ApiResponse(int status, String contentType, Body content, Map<Stri
         return new ApiResponse(status, "text/plain; charset=UTF-8", body, Map.of());
     }
 
-    /** The text of a response that is not {@link #large}, and has no {@link Json#list}. */
+    /** The text of a response that is not {@link #large}, and has no {@link LazyList}. */
     public String body() {
         return content instanceof Tree tree ? tree.json.toString() : ((Text) content).text;
     }
@@ -71,10 +96,12 @@ public record ApiResponse(int status, String contentType, Body content, Map<Stri
         return new ApiResponse(status, contentType, content, all);
     }
 
-    /** Adds a field to the JSON object of a successful response; returns any other response unchanged. */
-    public ApiResponse withField(String name, @Nullable JsonNode value) {
+    /**
+     * Adds the fields of a record to the JSON object of a successful response; returns any other response unchanged.
+     */
+    public ApiResponse withFields(Record more) {
         return contentType.equals(JSON) && content instanceof Tree tree && tree.json instanceof ObjectNode object
-                ? with(new Tree(Json.object().<ObjectNode>setAll(object).set(name, value)))
+                ? with(new Tree(Json.object().<ObjectNode>setAll(object).setAll((ObjectNode) Json.tree(more))))
                 : this;
     }
 

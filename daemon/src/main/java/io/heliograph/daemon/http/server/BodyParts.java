@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renders JSON that contains a {@link Json#list} part by part, so that only one part is in memory. Used by one thread
+ * Renders JSON that contains a {@link LazyList} part by part, so that only one part is in memory. Used by one thread
  * at a time.
  */
 final class BodyParts implements Iterator<byte[]> {
@@ -27,18 +27,15 @@ final class BodyParts implements Iterator<byte[]> {
     /** Estimate for one element of a collection that was made for one response. */
     private static final int ELEMENT_BYTES = 256;
 
-    /** @param copied number of elements that stay in memory until the response is sent */
-    record LazyList(Iterator<? extends JsonNode> elements, int copied) {}
-
     private final StringWriter part = new StringWriter();
     private final JsonParser tokens;
     private final JsonGenerator generator;
     private final long heldBytes;
 
-    private @Nullable Iterator<? extends JsonNode> openList;
+    private @Nullable Iterator<?> openList;
     private boolean isEnded;
 
-    private BodyParts(JsonNode json, List<LazyList> lists) throws IOException {
+    private BodyParts(JsonNode json, List<LazyList<?>> lists) throws IOException {
         tokens = json.traverse();
         generator = Json.MAPPER.createGenerator(part);
         heldBytes = BUFFER_BYTES
@@ -48,7 +45,7 @@ final class BodyParts implements Iterator<byte[]> {
     /** At least one part; a body without such a list has exactly one. */
     static Iterator<byte[]> of(ApiResponse response) {
         JsonNode json = response.content() instanceof ApiResponse.Tree tree ? tree.json() : NullNode.getInstance();
-        List<LazyList> lists = listsIn(json).toList();
+        List<LazyList<?>> lists = listsIn(json).toList();
         try {
             return lists.isEmpty()
                     ? List.of(response.body().getBytes(StandardCharsets.UTF_8)).iterator()
@@ -58,8 +55,8 @@ final class BodyParts implements Iterator<byte[]> {
         }
     }
 
-    private static Stream<LazyList> listsIn(JsonNode json) {
-        return json instanceof POJONode node && node.getPojo() instanceof LazyList list
+    private static Stream<LazyList<?>> listsIn(JsonNode json) {
+        return json instanceof POJONode node && node.getPojo() instanceof LazyList<?> list
                 ? Stream.of(list)
                 : json.valueStream().flatMap(BodyParts::listsIn);
     }
@@ -90,13 +87,13 @@ final class BodyParts implements Iterator<byte[]> {
 
     private void writeNext() throws IOException {
         if (openList != null && openList.hasNext()) {
-            generator.writeTree(openList.next());
+            generator.writeObject(openList.next());
         } else if (openList != null) {
             generator.writeEndArray();
             openList = null;
         } else if (tokens.nextToken() == JsonToken.VALUE_EMBEDDED_OBJECT) {
             generator.writeStartArray();
-            openList = ((LazyList) tokens.getEmbeddedObject()).elements();
+            openList = ((LazyList<?>) tokens.getEmbeddedObject()).elements();
         } else if (tokens.hasCurrentToken()) {
             generator.copyCurrentEvent(tokens);
         } else {

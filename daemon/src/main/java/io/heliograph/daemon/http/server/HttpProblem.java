@@ -2,6 +2,8 @@ package io.heliograph.daemon.http.server;
 
 import io.heliograph.daemon.auth.Caller;
 import io.heliograph.daemon.config.Durations;
+import io.heliograph.daemon.masters.Decision;
+import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.kv.ErrorMessages;
 import java.time.Duration;
 import java.util.List;
@@ -66,6 +68,17 @@ public final class HttpProblem extends RuntimeException {
                 caller.name() + " may change only " + String.join(", ", caller.clusters()) + suffix);
     }
 
+    /**
+     * Returns what a rule has decided.
+     *
+     * @throws HttpProblem 400 or 409 if the rule has refused
+     */
+    public static <T> T require(Decision<T> decision) {
+        return decision.orElseThrow(refusal -> refusal instanceof WriteOutcome.Refused refused
+                ? new HttpProblem(ProblemKind.CONFLICT, refused.message(), refused.problems())
+                : badRequest(refusal.message()));
+    }
+
     /** Unwraps the exception that a future adds. */
     public static Throwable causeOf(Throwable failure) {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
@@ -102,9 +115,7 @@ public final class HttpProblem extends RuntimeException {
     }
 
     ApiResponse response() {
-        ApiResponse problem = kind.response(
-                String.valueOf(getMessage()),
-                problems.isEmpty() ? Json.object() : Json.object().set("problems", Json.array(problems)));
+        ApiResponse problem = kind.response(String.valueOf(getMessage()), new ProblemKind.Causes(problems));
         return new ApiResponse(problem.status(), problem.contentType(), problem.content(), headers);
     }
 }

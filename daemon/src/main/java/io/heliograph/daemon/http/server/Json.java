@@ -1,25 +1,46 @@
 package io.heliograph.daemon.http.server;
 
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
+import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.EnumNamingStrategies;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.POJONode;
+import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
+import com.fasterxml.jackson.databind.util.TokenBuffer;
+import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.net.HostPort;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Builds and parses JSON for all HTTP handlers. Duplicate fields and text after the value are errors. */
+/**
+ * Reads and writes the JSON of all HTTP handlers. Those of {@code /v1} use records; the orchestrator-compatible API
+ * builds trees.
+ *
+ * <p>A {@link HostPort} and an {@link Instant} are strings. An enum is its {@code @JsonValue}, or else its name in
+ * kebab case. A {@link Stream} or a {@link LazyList} in a response is an array as described at {@link #list(Stream)}.
+ *
+ * <p>Threads: any.
+ */
 public final class Json {
 
     /**
@@ -32,6 +53,13 @@ public final class Json {
                     .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                     .build())
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .enumNamingStrategy(EnumNamingStrategies.KEBAB_CASE)
+            .visibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
+            .addMixIn(HostPort.class, GroupQuery.HostPortText.class)
+            .addModule(new SimpleModule()
+                    .addSerializer(Instant.class, ToStringSerializer.instance)
+                    .addSerializer(Stream.class, new KeepLazy())
+                    .addSerializer(LazyList.class, new KeepLazy()))
             .build();
 
     private static final JsonNodeFactory NODES = new JsonNodeFactory() {
@@ -66,7 +94,39 @@ public final class Json {
         }
     }
 
+    /** Passes a list on to {@link BodyParts} without creating its elements. */
+    private static final class KeepLazy extends JsonSerializer<Object> {
+        @Override
+        public void serialize(Object list, JsonGenerator generator, SerializerProvider provider) throws IOException {
+            generator.writeEmbeddedObject(
+                    list instanceof Stream<?> stream ? new LazyList<>(stream.iterator(), 0) : list);
+        }
+    }
+
     private Json() {}
+
+    /**
+     * Converts a record, or a collection of records.
+     *
+     * @throws IllegalStateException if a collection has more than {@value #MAX_ELEMENTS} elements
+     */
+    public static JsonNode tree(Object value) {
+        try (TokenBuffer tokens = new TokenBuffer(MAPPER, false)) {
+            MAPPER.writeValue(tokens, value);
+            return MAPPER.reader(NODES).readTree(tokens.asParser());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Returns one line of JSON for a value without lazy lists. */
+    public static String text(Object value) {
+        try {
+            return MAPPER.writeValueAsString(value);
+        } catch (JsonProcessingException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
 
     public static ObjectNode object() {
         return NODES.objectNode();
@@ -90,7 +150,7 @@ public final class Json {
      * @param elements from a view of the state; must not block for long
      */
     public static JsonNode list(Stream<? extends JsonNode> elements) {
-        return new POJONode(new BodyParts.LazyList(elements.iterator(), 0));
+        return new POJONode(new LazyList<>(elements.iterator(), 0));
     }
 
     /**
@@ -98,24 +158,25 @@ public final class Json {
      * unsent responses.
      */
     public static <T> JsonNode list(Collection<T> copy, Function<T, JsonNode> format) {
-        return new POJONode(new BodyParts.LazyList(copy.stream().map(format).iterator(), copy.size()));
+        return new POJONode(LazyList.of(copy, format));
     }
 
     /**
      * @throws JsonProcessingException when the text is not one JSON value
      */
-    public static JsonNode parse(String text) throws JsonProcessingException {
+    private static JsonNode parse(String text) throws JsonProcessingException {
         JsonNode node = MAPPER.readTree(text);
         return node == null ? JsonNodeFactory.instance.missingNode() : node;
     }
 
     /**
-     * Parses the body of a request, which must be an object without unknown fields.
+     * Parses the body of a request. A {@code @Nullable} component may be absent or null. A {@code boolean} may be
+     * absent, and is then false. All other components are required. No value is converted to another type.
      *
-     * @param fields the known fields
-     * @throws HttpProblem 400 with the error and its line
+     * @param type its constructor may throw an {@link IllegalArgumentException} with a message for the client
+     * @throws HttpProblem 400 with one line about the first error, such as an unknown or duplicate field
      */
-    public static ObjectNode body(String text, List<String> fields) {
+    public static <T extends Record> T body(String text, Class<T> type) {
         JsonNode node;
         try {
             node = parse(text);
@@ -125,73 +186,34 @@ public final class Json {
                             .map(at -> at.getLineNr())
                             .orElse(0));
         }
-        if (!(node instanceof ObjectNode object)) {
-            throw HttpProblem.badRequest("the body should be a JSON object with " + fields);
+        return bind(node, type);
+    }
+
+    /** As {@link #body}, for a tree. */
+    public static <T extends Record> T bind(JsonNode json, Class<T> type) {
+        BodyCheck.checkObject("the body", json, type);
+        try {
+            return MAPPER.treeToValue(json, type);
+        } catch (JsonProcessingException e) {
+            if (e.getCause() instanceof IllegalArgumentException invalid) {
+                throw HttpProblem.badRequest(String.valueOf(invalid.getMessage()));
+            }
+            throw new UncheckedIOException(e);
         }
-        TreeSet<String> unknown = new TreeSet<>();
-        object.fieldNames().forEachRemaining(unknown::add);
-        fields.forEach(unknown::remove);
-        if (!unknown.isEmpty()) {
-            throw HttpProblem.badRequest("the body has an unknown field " + unknown.first() + "; known are " + fields);
+    }
+
+    /** Whether the text is a JSON object with this field; false if it is not JSON. */
+    public static boolean hasField(String text, String field) {
+        try {
+            return parse(text).has(field);
+        } catch (JsonProcessingException e) {
+            return false;
         }
-        return object;
     }
 
     /** Removes Jackson's class and feature names from its message; keeps line and column. */
     private static String withoutSource(String message) {
         return message.replaceAll("\\[Source: .*?; (line: [0-9]+, column: [0-9]+)]", "$1")
                 .replaceAll(" \\(bound as `.*|: enable `.*", "");
-    }
-
-    /**
-     * An optional text field.
-     *
-     * @return empty when the field is absent or null
-     * @throws HttpProblem 400 when it is not text
-     */
-    public static Optional<String> text(ObjectNode body, String field) {
-        JsonNode value = body.path(field);
-        if (value.isMissingNode() || value.isNull()) {
-            return Optional.empty();
-        }
-        if (!value.isTextual()) {
-            throw HttpProblem.badRequest("the field " + field + " should be text");
-        }
-        return Optional.of(value.textValue());
-    }
-
-    /**
-     * An optional list of strings; empty when it is absent.
-     *
-     * @throws HttpProblem 400 when it is not a list, or is empty: an empty list is probably a client's mistake
-     */
-    public static List<String> texts(ObjectNode body, String field) {
-        JsonNode value = body.path(field);
-        List<String> texts = new ArrayList<>();
-        value.forEach(each -> texts.add(each.asText()));
-        if (!value.isMissingNode() && (!value.isArray() || texts.isEmpty())) {
-            throw HttpProblem.badRequest("the field " + field + " should be a list with values");
-        }
-        return texts;
-    }
-
-    /**
-     * An optional boolean field; false when it is absent.
-     *
-     * @throws HttpProblem 400 when it is not a boolean
-     */
-    public static boolean flag(ObjectNode body, String field) {
-        JsonNode value = body.path(field);
-        if (!value.isMissingNode() && !value.isBoolean()) {
-            throw HttpProblem.badRequest("the field " + field + " should be true or false");
-        }
-        return value.asBoolean();
-    }
-
-    /**
-     * @throws HttpProblem 400 when the field is absent or not text
-     */
-    public static String requiredText(ObjectNode body, String field) {
-        return text(body, field).orElseThrow(() -> HttpProblem.badRequest("the field " + field + " is missing"));
     }
 }

@@ -26,6 +26,10 @@ public final class OrchestratorResponses {
         return envelope(200, "OK", message, details);
     }
 
+    public static ApiResponse ok(String message, String details) {
+        return ok(message, TextNode.valueOf(details));
+    }
+
     public static ApiResponse error(String message) {
         return envelope(500, "ERROR", message, NullNode.getInstance());
     }

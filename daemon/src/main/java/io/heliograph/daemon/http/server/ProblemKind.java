@@ -1,6 +1,10 @@
 package io.heliograph.daemon.http.server;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.json.ResponseSchema;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
@@ -71,34 +75,28 @@ public enum ProblemKind {
         this.next = next;
     }
 
-    /**
-     * @param detail what happened, one line
-     */
-    public ApiResponse response(String detail) {
-        return response(detail, Json.object());
-    }
+    @ResponseSchema("Problem")
+    record Details(String type, String title, int status, String detail, String next) {}
+
+    /** @param problems one line for each cause of a problem */
+    @ResponseSchema(value = "Problem", isPart = true)
+    public record Causes(@JsonInclude(Include.NON_EMPTY) List<String> problems) {}
 
     /**
      * @param detail what happened, one line
-     * @param extra further fields
+     * @param extras further fields
      */
-    public ApiResponse response(String detail, ObjectNode extra) {
-        return response(status, detail, extra);
+    public ApiResponse response(String detail, Record... extras) {
+        return response(status, detail, extras);
     }
 
-    /** For {@link #NOT_HTTP}: Jetty chooses the status, for example 414 or 431. */
-    ApiResponse response(int jettyStatus, String detail) {
-        return response(jettyStatus, detail, Json.object());
-    }
-
-    private ApiResponse response(int responseStatus, String detail, ObjectNode extra) {
-        ObjectNode body = Json.object()
-                .put("type", TYPE + name().toLowerCase(Locale.ROOT).replace('_', '-'))
-                .put("title", title)
-                .put("status", responseStatus)
-                .put("detail", detail)
-                .put("next", next);
-        body.setAll(extra);
+    /** For {@link #NOT_HTTP}, Jetty chooses the status, for example 414 or 431. */
+    ApiResponse response(int responseStatus, String detail, Record... extras) {
+        String type = TYPE + name().toLowerCase(Locale.ROOT).replace('_', '-');
+        ObjectNode body = (ObjectNode) Json.tree(new Details(type, title, responseStatus, detail, next));
+        for (Record extra : extras) {
+            body.setAll((ObjectNode) Json.tree(extra));
+        }
         return new ApiResponse(responseStatus, ApiResponse.PROBLEM, new ApiResponse.Tree(body), Map.of());
     }
 }

@@ -1,10 +1,12 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AbortReparent.Expected;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.admin.Reparents;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -14,22 +16,21 @@ import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
-import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.json.Range;
+import io.heliograph.daemon.json.RequestSchema;
+import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
-import java.time.Duration;
-import java.util.Arrays;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,11 +40,45 @@ import org.jspecify.annotations.Nullable;
 public record AbortApi(
         LocalNode node, LiveController controller, WriteService service, WriteHandler writes, DryRuns dryRuns) {
 
-    /**
-     * For this long after a reparent, an abort that names no server may be meant for that reparent, and have come too
-     * late.
-     */
-    private static final Duration AMBIGUOUS_PERIOD = Duration.ofMinutes(5);
+    @RequestSchema("abort")
+    record Abort(
+            boolean dryRun,
+            @Range(min = 1) @Nullable Long expectedId,
+            Reparent.@Nullable Phase expectedPhase,
+            @Nullable HostPort server) {
+
+        Abort {
+            if ((expectedId == null) != (expectedPhase == null)) {
+                throw new IllegalArgumentException("the fields expectedId and expectedPhase must be given together");
+            } else if (server != null && expectedId != null) {
+                throw new IllegalArgumentException("the field server cannot be combined with expectedId");
+            }
+        }
+
+        @Nullable
+        Expected expected() {
+            return expectedId == null || expectedPhase == null ? null : new Expected(expectedId, expectedPhase);
+        }
+    }
+
+    @ResponseSchema("Aborted")
+    record Aborted(
+            String alias,
+            boolean aborted,
+            HostPort master,
+            boolean blank,
+            boolean cooldownBegan,
+            @Nullable Instant cooldownUntil,
+            String nextStep,
+            List<TopologyApi.DiscoveredServer> servers,
+            @JsonInclude(Include.NON_NULL) @Nullable OperationJson lastOperation) {}
+
+    @ResponseSchema("AbortedRebuild")
+    record AbortedRebuild(
+            String alias,
+            boolean aborted,
+            HostPort server,
+            @JsonInclude(Include.NON_NULL) @Nullable RebuildJson rebuild) {}
 
     public void addTo(Router router) {
         router.addSlow(
@@ -55,19 +90,19 @@ public record AbortApi(
 
     private ApiResponse abort(ApiRequest request) {
         String alias = request.path("alias");
-        ObjectNode body = Fields.optionalBody(request, List.of("dryRun", "expectedId", "expectedPhase", "server"));
-        Expected expected = expected(body);
-        HostPort named = Fields.optionalAddress(body, "server").orElse(null);
-        if (named != null && expected != null) {
-            throw Fields.invalid("server", "cannot be combined with expectedId");
-        }
+        Abort body = Fields.optionalBody(request, Abort.class);
+        Expected expected = body.expected();
+        HostPort named = body.server();
         node.catchUp();
         ClustersApi.requireMonitored(node, alias, named);
-        HostPort recipient = named == null && expected == null ? impliedRecipient(node.cluster(alias)) : named;
+        HostPort recipient = named == null && expected == null
+                ? HttpProblem.require(Reparents.rebuildToAbort(node.cluster(alias), System.currentTimeMillis()))
+                        .orElse(null)
+                : named;
         Command command = recipient == null
                 ? service.abortCommand(alias, expected)
                 : service.abortRebuildCommand(alias, recipient);
-        if (DryRuns.isRequested(request, body)) {
+        if (DryRuns.isRequested(request, body.dryRun())) {
             return dryRuns.ofCluster(alias, command);
         }
         RegisteredCluster before = node.cluster(alias);
@@ -78,12 +113,8 @@ public record AbortApi(
         }
         RegisteredCluster after = node.cluster(alias);
         if (recipient != null) {
-            ObjectNode json = Json.object()
-                    .put("alias", alias)
-                    .put("aborted", committed.changed())
-                    .put("server", recipient.toString());
-            ClusterJson.rebuild(after, recipient).ifPresent(rebuild -> json.set("rebuild", rebuild));
-            return ApiResponse.ok(json);
+            return ApiResponse.ok(
+                    new AbortedRebuild(alias, committed.changed(), recipient, RebuildJson.lastOf(after, recipient)));
         }
         Reparent reparent = after.reparentOrNull();
         if (committed.changed() && reparent != null) {
@@ -94,54 +125,16 @@ public record AbortApi(
         Map<HostPort, ProbeResult> probes = probe(cluster);
         boolean isBlank = node.state().isBlank(cluster);
         long cooldownUntil = after.restrictions().cooldownUntil();
-        ObjectNode json = Json.object()
-                .put("alias", alias)
-                .put("aborted", committed.changed())
-                .put("master", cluster.master().address().toString())
-                .put("blank", isBlank)
-                .put("cooldownBegan", cooldownUntil > before.restrictions().cooldownUntil())
-                .put("cooldownUntil", ClusterJson.deadline(cooldownUntil))
-                .put("nextStep", nextStep(cluster, isBlank, probes))
-                .set("servers", TopologyApi.probed(probes));
-        return ApiResponse.ok(ClusterJson.addOperation(cluster, json));
-    }
-
-    /**
-     * Returns the server whose rebuild an abort without a server ends; null if a reparent is running, or no rebuild is.
-     *
-     * @throws HttpProblem 409 if the operator may mean something else, because an abort can waste hours of copying
-     */
-    private static @Nullable HostPort impliedRecipient(RegisteredCluster cluster) {
-        List<HostPort> rebuilding = cluster.roles().rebuilding();
-        if (cluster.isReparenting() || rebuilding.isEmpty()) {
-            return null;
-        }
-        Reparent last = cluster.reparentOrNull();
-        long recently = System.currentTimeMillis() - AMBIGUOUS_PERIOD.toMillis();
-        boolean hasJustEnded = last != null && last.timeline().stream().anyMatch(step -> step.time() > recently);
-        if (rebuilding.size() == 1 && !hasJustEnded) {
-            return rebuilding.get(0);
-        }
-        throw HttpProblem.conflict("nothing was aborted: "
-                + (hasJustEnded ? "the switchover or failover has already ended" : "several rebuilds are running")
-                + "; to end a rebuild, run "
-                + rebuilding.stream()
-                        .map(server -> Commands.abortRebuild(cluster.alias(), server))
-                        .collect(Collectors.joining(" or ")));
-    }
-
-    private static @Nullable Expected expected(ObjectNode body) {
-        Optional<Long> id = Fields.number(body, "expectedId", 1);
-        Optional<Reparent.Phase> phase = Json.text(body, "expectedPhase").map(text -> Arrays.stream(
-                        Reparent.Phase.values())
-                .filter(each -> each.name().equalsIgnoreCase(text))
-                .findFirst()
-                .orElseThrow(() -> Fields.invalid(
-                        "expectedPhase", "should be demoting, promoting, repointing or done, not '" + text + "'")));
-        if (id.isPresent() != phase.isPresent()) {
-            throw HttpProblem.badRequest("the fields expectedId and expectedPhase must be given together");
-        }
-        return id.isPresent() ? new Expected(id.get(), phase.get()) : null;
+        return ApiResponse.ok(new Aborted(
+                alias,
+                committed.changed(),
+                cluster.master().address(),
+                isBlank,
+                cooldownUntil > before.restrictions().cooldownUntil(),
+                ClusterJson.deadline(cooldownUntil),
+                nextStep(cluster, isBlank, probes),
+                TopologyApi.probed(probes),
+                OperationJson.lastOf(cluster)));
     }
 
     /** Empty if this node has no login. */
@@ -163,7 +156,7 @@ public record AbortApi(
                 .filter(each -> each.getValue().writable())
                 .map(Map.Entry::getKey)
                 .toList();
-        if (ReparentApi.isPending(cluster.reparentOrNull())) {
+        if (cluster.isChangingMaster()) {
             return "the leader is still making " + master + " writable; to stop that too, run heliograph abort " + alias
                     + " again";
         } else if (probe == null) {

@@ -1,8 +1,10 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.admin.ClusterSetup;
+import io.heliograph.daemon.admin.PublishCheck;
 import io.heliograph.daemon.auth.Caller;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
@@ -11,12 +13,16 @@ import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.json.Range;
+import io.heliograph.daemon.json.RequestSchema;
+import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -29,7 +35,23 @@ public record ClustersApi(
         WriteHandler writes,
         ClusterJson json,
         PublishCheck publishCheck,
-        ClusterRename renames) {
+        ClusterRename renames,
+        ClusterSetup setup) {
+
+    @RequestSchema("publish")
+    record Publish(
+            HostPort master,
+            boolean register,
+            @Nullable HostPort expected,
+            @Range(min = 1) @Nullable Long generation,
+            @Nullable String reason,
+            boolean force) {}
+
+    @RequestSchema("renameCluster")
+    record Rename(String alias) {}
+
+    @ResponseSchema("WaitingCluster")
+    record WaitingCluster(String alias, boolean waiting, @JsonUnwrapped LocalNode.Age age) {}
 
     public void addTo(Router router) {
         router.add("GET", "/v1/clusters", node.read(this::list))
@@ -45,17 +67,17 @@ public record ClustersApi(
     }
 
     private ApiResponse list(ApiRequest request) {
-        Stream<ObjectNode> waiting = request.query("waiting").orElse("false").equals("true")
-                ? node.state().clusters().waiting().stream()
-                        .map(alias ->
-                                node.addAge(Json.object().put("alias", alias).put("waiting", true)))
-                : Stream.of();
-        return ApiResponse.ok(Json.list(Stream.concat(clusters(request).map(json::of), waiting)));
+        Stream<WaitingCluster> waiting =
+                request.query("waiting").orElse("false").equals("true")
+                        ? node.state().clusters().waiting().stream()
+                                .map(alias -> new WaitingCluster(alias, true, node.age()))
+                        : Stream.of();
+        return ApiResponse.list(Stream.concat(clusters(request).map(cluster -> json.of(cluster, null)), waiting));
     }
 
     private ApiResponse get(ApiRequest request) {
         RegisteredCluster cluster = node.cluster(request.path("alias"));
-        return ApiResponse.ok(ClusterJson.addOperation(cluster, json.of(cluster)));
+        return ApiResponse.ok(json.of(cluster, OperationJson.lastOf(cluster)));
     }
 
     private Stream<RegisteredCluster> clusters(ApiRequest request) {
@@ -108,36 +130,33 @@ public record ClustersApi(
 
     private CompletableFuture<ApiResponse> publish(ApiRequest request) {
         String alias = Fields.alias(request);
-        ObjectNode body =
-                Json.body(request.body(), List.of("master", "register", "expected", "generation", "reason", "force"));
-        long generation = Fields.generation(body);
-        HostPort master = Fields.address("master", Json.requiredText(body, "master"));
-        boolean register = Json.flag(body, "register");
-        HostPort expected = Fields.optionalAddress(body, "expected").orElse(null);
-        String reason = Fields.reason(body);
-        boolean isForced = Json.flag(body, "force");
-        Optional<WriteOutcome> failure = isForced ? Optional.empty() : publishCheck.catchUpFor(alias, master);
+        Publish body = Json.body(request.body(), Publish.class);
+        long generation = Objects.requireNonNullElse(body.generation(), 0L);
+        HostPort master = body.master();
+        String reason = Fields.reason(body.reason());
+        Optional<WriteOutcome> failure = body.force() ? Optional.empty() : publishCheck.catchUpFor(alias, master);
         if (failure.isPresent()) {
             return writes.write(request, failure::get);
         }
         String known = service.aliasOf(alias, master);
-        if (register) {
+        if (body.register()) {
             checkSpace(node, known);
         }
-        PublishCheck.Approval approval =
-                isForced ? new PublishCheck.Approval(master, List.of()) : publishCheck.check(known, master);
+        PublishCheck.Approval approval = body.force()
+                ? new PublishCheck.Approval(master, List.of())
+                : HttpProblem.require(publishCheck.check(known, master));
         String by = request.caller().nameInHistory();
         return writes.write(request, () -> {
             checkOwnership(request, service, alias, approval.master());
             WriteOutcome outcome =
-                    service.publish(alias, approval.master(), register, expected, generation, reason, by);
+                    service.publish(alias, approval.master(), body.register(), body.expected(), generation, reason, by);
             return outcome instanceof WriteOutcome.Committed done ? done.with(approval.warnings()) : outcome;
         });
     }
 
     private CompletableFuture<ApiResponse> rename(ApiRequest request) {
         String alias = Fields.alias(request);
-        String to = Json.requiredText(Json.body(request.body(), List.of("alias")), "alias");
+        String to = Json.body(request.body(), Rename.class).alias();
         HttpProblem.checked("the field alias: ", to, Command::checkAlias);
         // the router has checked only the current alias against the clusters of the token
         if (!request.caller().mayChange(to)) {
@@ -148,10 +167,7 @@ public record ClustersApi(
 
     private CompletableFuture<ApiResponse> remove(ApiRequest request) {
         String alias = Fields.alias(request);
-        Command command = Fields.queryFlag(request, "deleteKeys")
-                ? new Command.DeleteCluster(alias)
-                : new Command.RemoveCluster(alias);
-        RegisteredCluster before = node.state().clusters().get(alias).orElse(null);
-        return writes.write(request, () -> SettingsApi.warnOfLeftovers(before, null, service.append(command)));
+        boolean deletesKeys = Fields.queryFlag(request, "deleteKeys");
+        return writes.write(request, () -> setup.remove(alias, deletesKeys));
     }
 }

@@ -1,15 +1,18 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Command;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.http.server.LazyList;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.json.RequestSchema;
+import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.DesiredState;
 import io.heliograph.kv.Entry;
@@ -17,10 +20,12 @@ import io.heliograph.kv.Limits;
 import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreException;
 import io.heliograph.kv.StoredEntry;
+import io.heliograph.kv.WriteSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import org.jspecify.annotations.Nullable;
 
 /** {@code /v1/kv}: the published keys, and plain entries. */
 public final class EntriesApi {
@@ -29,6 +34,13 @@ public final class EntriesApi {
     private static final int MEMORY_PARTS = 20;
 
     private static final int MAX_STORE_READS = 3;
+
+    @RequestSchema("putEntry")
+    record PutEntry(String value) {}
+
+    /** @param age null for an entry that was read from a store */
+    @ResponseSchema("RevisedEntry")
+    record RevisedEntry(String key, String value, long revision, @JsonUnwrapped LocalNode.@Nullable Age age) {}
 
     private final LocalNode node;
     private final WriteService service;
@@ -59,18 +71,13 @@ public final class EntriesApi {
     }
 
     private ApiResponse desiredEntries(String prefix) {
-        return ApiResponse.ok(
-                Json.list(node.state().desired().below(prefix).stream().flatMap(set -> set.entries().stream()
-                        .filter(entry -> DesiredState.isBelow(entry.key(), prefix))
-                        .map(entry ->
-                                node.addAge(json(new StoredEntry(entry.key(), entry.value(), set.revision())))))));
+        return ApiResponse.list(node.state().desired().below(prefix).stream().flatMap(set -> set.entries().stream()
+                .filter(entry -> DesiredState.isBelow(entry.key(), prefix))
+                .map(entry -> desired(entry, set))));
     }
 
-    private static ObjectNode json(StoredEntry entry) {
-        return Json.object()
-                .put("key", entry.key())
-                .put("value", entry.value())
-                .put("revision", entry.revision().value());
+    private RevisedEntry desired(Entry entry, WriteSet set) {
+        return new RevisedEntry(entry.key(), entry.value(), set.revision().value(), node.age());
     }
 
     /** Other applications use the same store. Only an administrator sees their keys. */
@@ -87,7 +94,10 @@ public final class EntriesApi {
             List<StoredEntry> visible = adapter.read(prefix).stream()
                     .filter(entry -> all || isOwn(store, entry.key()))
                     .toList();
-            return ApiResponse.ok(Json.list(visible, EntriesApi::json));
+            return ApiResponse.ok(LazyList.of(
+                    visible,
+                    entry -> new RevisedEntry(
+                            entry.key(), entry.value(), entry.revision().value(), null)));
         } catch (StoreException e) {
             throw new HttpProblem(ProblemKind.STORE_NOT_AVAILABLE, String.valueOf(e.getMessage()));
         } finally {
@@ -108,16 +118,14 @@ public final class EntriesApi {
                 .flatMap(set -> set.entries().stream()
                         .filter(entry -> entry.key().equals(key))
                         .findFirst()
-                        .map(entry -> node.addAge(WriteHandler.entry(entry)
-                                .put("revision", set.revision().value()))))
+                        .map(entry -> desired(entry, set)))
                 .map(body -> ApiResponse.ok(body))
                 .orElseThrow(() -> new HttpProblem(ProblemKind.UNKNOWN_KEY, "there is no key '" + key + "'"));
     }
 
     private CompletableFuture<ApiResponse> putEntry(ApiRequest request) {
         String key = request.path("key");
-        ObjectNode body = Json.body(request.body(), List.of("value"));
-        String value = Json.requiredText(body, "value");
+        String value = Json.body(request.body(), PutEntry.class).value();
         Entry entry = HttpProblem.valid("", () -> new Entry(key, value));
         if (node.configuration().kv().entryPrefixes().stream().noneMatch(prefix -> DesiredState.isBelow(key, prefix))) {
             throw new HttpProblem(

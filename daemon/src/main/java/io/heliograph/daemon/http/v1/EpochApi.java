@@ -1,7 +1,8 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.daemon.delivery.StoreEpochs;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
@@ -13,12 +14,17 @@ import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WaitOptions;
 import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.json.Range;
+import io.heliograph.daemon.json.RequestSchema;
+import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreException;
 import java.time.Duration;
-import java.util.List;
+import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code /v1/epoch}: shows the epoch of the group and those in this node's stores, and raises the group's. Raising it
@@ -28,6 +34,28 @@ import java.util.Map;
 public record EpochApi(LocalNode node, StoreEpochs epochs, WriteService service, WriteHandler writes) {
 
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
+
+    @RequestSchema("raiseEpoch")
+    record Raise(@Range(min = 1, max = Revision.MAX_EPOCH) long atLeast) {}
+
+    @ResponseSchema("Epoch")
+    record Epoch(
+            String group,
+            long epoch,
+            @JsonUnwrapped Stores own,
+            @JsonInclude(Include.NON_NULL) @Nullable Map<String, Stores> elsewhere) {}
+
+    /** The stores of one member, or why they are unknown. */
+    record Stores(
+            @JsonInclude(Include.NON_NULL) @Nullable Map<String, Store> stores,
+            @JsonInclude(Include.NON_NULL) @Nullable String problem) {
+        static final Stores NO_RESPONSE = new Stores(null, "no response in time");
+    }
+
+    record Store(long epoch, boolean fenced, String owner, String problem) {}
+
+    @ResponseSchema("adoptStore")
+    record Adopted(String store, String owner) {}
 
     public void addTo(Router router) {
         router.add("GET", "/v1/epoch", this::show)
@@ -42,9 +70,7 @@ public record EpochApi(LocalNode node, StoreEpochs epochs, WriteService service,
             if (!node.delivery().adopt(store)) {
                 throw new HttpProblem(ProblemKind.UNKNOWN_STORE, "this node has no store '" + store + "'");
             }
-            return ApiResponse.ok(Json.object()
-                    .put("store", store)
-                    .put("owner", node.configuration().group()));
+            return ApiResponse.ok(new Adopted(store, node.configuration().group()));
         } catch (StoreException e) {
             throw new HttpProblem(ProblemKind.STORE_NOT_AVAILABLE, String.valueOf(e.getMessage()));
         }
@@ -53,42 +79,30 @@ public record EpochApi(LocalNode node, StoreEpochs epochs, WriteService service,
     /** With {@code everywhere=true}, adds the stores of the other members. */
     private ApiResponse show(ApiRequest request) {
         Duration timeout = request.query("timeout").map(WaitOptions::timeout).orElse(DEFAULT_TIMEOUT);
-        ObjectNode body = Json.object()
-                .put("group", node.configuration().group())
-                .put("epoch", node.state().epoch());
+        String group = node.configuration().group();
+        long epoch = node.state().epoch();
         if (request.query("everywhere").filter("true"::equals).isEmpty()) {
-            body.set("stores", json(epochs.read(timeout)));
-            return ApiResponse.ok(body);
+            return ApiResponse.ok(new Epoch(group, epoch, stores(epochs.read(timeout)), null));
         }
-        ObjectNode elsewhere = Json.object();
-        epochs.readAll(timeout).join().forEach((member, stores) -> {
-            ObjectNode json = member.id().equals(node.id()) ? body : elsewhere.putObject(member.id());
-            stores.ifPresentOrElse(
-                    known -> json.set("stores", json(known)), () -> json.put("problem", "no response in time"));
-        });
-        return ApiResponse.ok(body.set("elsewhere", elsewhere));
+        Map<String, Stores> byMember = new LinkedHashMap<>();
+        epochs.readAll(timeout)
+                .join()
+                .forEach((member, answer) ->
+                        byMember.put(member.id(), answer.map(this::stores).orElse(Stores.NO_RESPONSE)));
+        Stores own = Objects.requireNonNullElse(byMember.remove(node.id()), Stores.NO_RESPONSE);
+        return ApiResponse.ok(new Epoch(group, epoch, own, byMember));
     }
 
-    private ObjectNode json(Map<String, StoreEpochs.StoreEpoch> epochsByStore) {
+    private Stores stores(Map<String, StoreEpochs.StoreEpoch> epochsByStore) {
         long epoch = node.state().epoch();
-        ObjectNode stores = Json.object();
-        epochsByStore.forEach((name, store) -> stores.putObject(name)
-                .put("epoch", store.epoch())
-                .put("fenced", store.fenced() || (store.otherGroup() && store.epoch() >= epoch))
-                .put("owner", store.owner())
-                .put("problem", store.problem()));
-        return stores;
+        Map<String, Store> stores = new LinkedHashMap<>();
+        epochsByStore.forEach((name, store) ->
+                stores.put(name, new Store(store.epoch(), store.fences(epoch), store.owner(), store.problem())));
+        return new Stores(stores, null);
     }
 
     private ApiResponse raise(ApiRequest request) {
-        ObjectNode body = Json.body(request.body(), List.of("atLeast"));
-        JsonNode atLeast = body.path("atLeast");
-        if (!atLeast.isIntegralNumber()
-                || !atLeast.canConvertToLong()
-                || atLeast.asLong() < 1
-                || atLeast.asLong() > Revision.MAX_EPOCH) {
-            throw HttpProblem.badRequest("the field atLeast must be a whole number from 1 to " + Revision.MAX_EPOCH);
-        }
-        return writes.render(writes.commit(request, () -> service.raiseEpoch(atLeast.asLong())));
+        Raise body = Json.body(request.body(), Raise.class);
+        return writes.render(writes.commit(request, () -> service.raiseEpoch(body.atLeast())));
     }
 }

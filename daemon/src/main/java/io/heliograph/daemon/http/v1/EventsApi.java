@@ -1,6 +1,8 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -8,12 +10,12 @@ import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.StateMachine;
 import io.heliograph.raft.RaftStatus;
 import io.heliograph.raft.ReplicatedLog;
-import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -43,6 +45,23 @@ public final class EventsApi implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(EventsApi.class);
     private static final long COMPARE_MILLIS = 250;
     private static final long COMPARISONS_PER_KEEP_ALIVE = 15_000 / COMPARE_MILLIS;
+
+    @ResponseSchema("LeaderEvent")
+    record LeaderEvent(@Nullable String leader, long term, boolean hasQuorum) {}
+
+    @ResponseSchema("MasterEvent")
+    record MasterEvent(
+            String cluster,
+            @Nullable String from,
+            @Nullable String to,
+            @JsonInclude(Include.NON_NULL) MasterChange.@Nullable Kind kind,
+            @JsonUnwrapped HistoryApi.@Nullable Cause cause) {}
+
+    @ResponseSchema("DriftEvent")
+    record DriftEvent(String store, long drifted) {}
+
+    @ResponseSchema("RemovedStore")
+    record RemovedStore(String name, String state) {}
 
     private final ReplicatedLog log;
     private final StateMachine machine;
@@ -109,8 +128,8 @@ public final class EventsApi implements AutoCloseable {
         }
     }
 
-    private static String format(long id, String type, ObjectNode data) {
-        return "id: " + id + "\nevent: " + type + "\ndata: " + data + "\n\n";
+    private static String format(long id, String type, Object data) {
+        return "id: " + id + "\nevent: " + type + "\ndata: " + Json.text(data) + "\n\n";
     }
 
     private void compareLater() {
@@ -145,7 +164,7 @@ public final class EventsApi implements AutoCloseable {
         compareStores(send);
     }
 
-    private void event(boolean send, String type, ObjectNode data) {
+    private void event(boolean send, String type, Object data) {
         if (send) {
             String event = format(++lastId, type, data);
             streams.forEach(stream -> stream.send(event));
@@ -157,13 +176,7 @@ public final class EventsApi implements AutoCloseable {
         String current = status.leader().orElse("") + " " + status.term() + " " + status.hasQuorum();
         if (!current.equals(leader)) {
             leader = current;
-            event(
-                    send,
-                    "leader",
-                    Json.object()
-                            .put("leader", status.leader().orElse(null))
-                            .put("term", status.term())
-                            .put("hasQuorum", status.hasQuorum()));
+            event(send, "leader", new LeaderEvent(status.leader().orElse(null), status.term(), status.hasQuorum()));
         }
     }
 
@@ -201,17 +214,11 @@ public final class EventsApi implements AutoCloseable {
         masters = current;
     }
 
-    private static ObjectNode master(
+    private static MasterEvent master(
             String alias, @Nullable String from, @Nullable String to, @Nullable MasterChange change) {
-        ObjectNode event = Json.object().put("cluster", alias).put("from", from).put("to", to);
-        if (change != null && change.to().toString().equals(to)) {
-            event.put("kind", change.kind().text())
-                    .put("reason", change.reason())
-                    .put("by", change.by())
-                    .put("revision", change.revision().value())
-                    .put("time", Instant.ofEpochMilli(change.decidedAt()).toString());
-        }
-        return event;
+        return change != null && change.to().toString().equals(to)
+                ? new MasterEvent(alias, from, to, change.kind(), HistoryApi.Cause.of(change))
+                : new MasterEvent(alias, from, to, null, null);
     }
 
     private void compareStores(boolean send) {
@@ -223,12 +230,12 @@ public final class EventsApi implements AutoCloseable {
                 event(send, "store", NodesApi.store(status));
             }
             if (previous != null && previous.drifted() != status.drifted()) {
-                event(send, "drift", Json.object().put("store", status.name()).put("drifted", status.drifted()));
+                event(send, "drift", new DriftEvent(status.name(), status.drifted()));
             }
         }
         stores.keySet().forEach(name -> {
             if (!current.containsKey(name)) {
-                event(send, "store", Json.object().put("name", name).put("state", "removed"));
+                event(send, "store", new RemovedStore(name, "removed"));
             }
         });
         stores = current;

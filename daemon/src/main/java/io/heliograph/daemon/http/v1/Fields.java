@@ -1,17 +1,13 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
-import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.net.HostPort;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Parses the fields that the requests about clusters have in common. Each method throws {@link HttpProblem} 400 for a
@@ -30,38 +26,9 @@ final class Fields {
         return HttpProblem.valid("the field " + field + ": ", () -> HostPort.parse(text));
     }
 
-    static Optional<HostPort> optionalAddress(ObjectNode body, String field) {
-        return Json.text(body, field).map(text -> address(field, text));
-    }
-
-    /** Empty if the field is absent or null; an empty list is a value. */
-    static Optional<List<HostPort>> addresses(ObjectNode body, String field) {
-        if (!body.hasNonNull(field)) {
-            return Optional.empty();
-        }
-        if (!body.get(field).isArray()) {
-            throw invalid(field, "should be a list");
-        }
-        List<HostPort> addresses = new ArrayList<>();
-        body.get(field).forEach(server -> addresses.add(address(field, server.asText())));
-        return Optional.of(addresses);
-    }
-
-    static Optional<Boolean> optionalFlag(ObjectNode body, String field) {
-        return body.hasNonNull(field) ? Optional.of(Json.flag(body, field)) : Optional.empty();
-    }
-
-    static Optional<Monitoring.Kind> kind(ObjectNode body) {
-        return Json.text(body, "kind").map(text -> switch (text.toLowerCase(Locale.ROOT)) {
-            case "mysql", "mariadb" -> Monitoring.Kind.MYSQL;
-            case "postgresql" -> Monitoring.Kind.POSTGRESQL;
-            default -> throw invalid("kind", "should be mysql, mariadb or postgresql, not '" + text + "'");
-        });
-    }
-
     /** Empty if the field is absent. */
-    static String reason(ObjectNode body) {
-        String reason = Json.text(body, "reason").orElse("");
+    static String reason(@Nullable String given) {
+        String reason = Objects.requireNonNullElse(given, "");
         if (reason.length() > Command.MAX_REASON) {
             throw invalid("reason", "has more than " + Command.MAX_REASON + " characters");
         }
@@ -87,25 +54,12 @@ final class Fields {
     }
 
     /** As {@link Json#body}, but an empty body counts as an object without fields. */
-    static ObjectNode optionalBody(ApiRequest request, List<String> fields) {
-        return request.body().isEmpty() ? Json.object() : Json.body(request.body(), fields);
+    static <T extends Record> T optionalBody(ApiRequest request, Class<T> type) {
+        return Json.body(request.body().isEmpty() ? "{}" : request.body(), type);
     }
 
-    /** Empty if the field is absent or null. */
-    static Optional<Long> number(ObjectNode body, String field, long lowest) {
-        JsonNode value = body.path(field);
-        if (value.isMissingNode() || value.isNull()) {
-            return Optional.empty();
-        }
-        if (!value.canConvertToExactIntegral() || !value.canConvertToLong() || value.longValue() < lowest) {
-            throw invalid(field, "should be a number from " + lowest + " to " + Long.MAX_VALUE);
-        }
-        return Optional.of(value.longValue());
-    }
-
-    /** 0 if the field is absent. */
-    static long generation(ObjectNode body) {
-        return number(body, "generation", 1).orElse(0L);
+    static <T> List<T> orEmpty(@Nullable List<T> given) {
+        return given == null ? List.of() : given;
     }
 
     /** The command line replaces "the field NAME" by the option that the user typed. */

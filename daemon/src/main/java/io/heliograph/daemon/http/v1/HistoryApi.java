@@ -1,30 +1,53 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.MeasuredLoss;
 import io.heliograph.daemon.group.GroupQuery;
-import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.http.server.ApiResponse;
-import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.http.server.LazyList;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.fsm.MasterChange;
+import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** {@code GET /v1/history}: the latest changes of master, with the time of delivery to each store of each member. */
 public final class HistoryApi {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+    @ResponseSchema("MasterChange")
+    record Change(
+            String cluster,
+            MasterChange.Kind kind,
+            HostPort from,
+            HostPort to,
+            @JsonUnwrapped Cause cause,
+            @JsonUnwrapped TimelineJson steps,
+            @Nullable Loss measuredLoss,
+            Map<String, Map<String, @Nullable String>> delivered,
+            List<String> unreachable) {}
+
+    record Cause(String reason, String by, long revision, Instant time) {
+
+        static Cause of(MasterChange change) {
+            return new Cause(
+                    change.reason(), change.by(), change.revision().value(), Instant.ofEpochMilli(change.decidedAt()));
+        }
+    }
+
+    record Loss(String gtids, long count, boolean exact) {}
 
     private final LocalNode node;
     /** Collects each member's delivery times, by store and revision. */
@@ -56,51 +79,33 @@ public final class HistoryApi {
     }
 
     /** @param alias empty for all clusters */
-    private JsonNode list(Map<GroupMember, Optional<Map<String, Map<Long, String>>>> times, String alias, int limit) {
+    private LazyList<Change> list(
+            Map<GroupMember, Optional<Map<String, Map<Long, String>>>> times, String alias, int limit) {
         List<MasterChange> newestFirst = new ArrayList<>(node.state().history().all());
         Collections.reverse(newestFirst);
         newestFirst.removeIf(change -> !alias.isEmpty() && !change.alias().equals(alias));
-        return Json.list(newestFirst.stream().limit(limit).toList(), change -> {
+        return LazyList.of(newestFirst.stream().limit(limit).toList(), change -> {
             long revision = change.revision().value();
-            ObjectNode entry = Json.object()
-                    .put("cluster", change.alias())
-                    .put("kind", change.kind().text())
-                    .put("from", change.from().toString())
-                    .put("to", change.to().toString())
-                    .put("reason", change.reason())
-                    .put("by", change.by())
-                    .put("revision", revision)
-                    .put("time", Instant.ofEpochMilli(change.decidedAt()).toString());
-            ClusterJson.addTimeline(change.timeline(), entry);
-            addMeasuredLoss(change, entry);
-            ObjectNode delivered = entry.putObject("delivered");
-            ArrayNode unreachable = entry.putArray("unreachable");
+            Map<String, Map<String, @Nullable String>> delivered = new LinkedHashMap<>();
+            List<String> unreachable = new ArrayList<>();
             times.forEach((member, stores) -> stores.ifPresentOrElse(
                     known -> {
-                        ObjectNode json = delivered.putObject(member.id());
-                        known.forEach((store, byRevision) -> json.put(store, byRevision.get(revision)));
+                        Map<String, @Nullable String> byStore = new LinkedHashMap<>();
+                        delivered.put(member.id(), byStore);
+                        known.forEach((store, byRevision) -> byStore.put(store, byRevision.get(revision)));
                     },
                     () -> unreachable.add(member.id())));
-            return entry;
+            MeasuredLoss loss = change.loss();
+            return new Change(
+                    change.alias(),
+                    change.kind(),
+                    change.from(),
+                    change.to(),
+                    Cause.of(change),
+                    TimelineJson.of(change),
+                    loss == null ? null : new Loss(loss.gtids(), loss.count(), loss.isExact()),
+                    delivered,
+                    unreachable);
         });
-    }
-
-    /** The measurement comes first in {@code dataLoss}, because it corrects what was known during the failover. */
-    private static void addMeasuredLoss(MasterChange change, ObjectNode entry) {
-        MeasuredLoss loss = change.loss();
-        if (loss == null) {
-            entry.putNull("measuredLoss");
-            return;
-        }
-        entry.putObject("measuredLoss")
-                .put("gtids", loss.gtids())
-                .put("count", loss.count())
-                .put("exact", loss.isExact());
-        if (loss.count() > 0 || entry.hasNonNull("dataLoss")) {
-            entry.put(
-                    "dataLoss",
-                    TimelineText.measuredLoss(change.from(), loss) + ". During the failover: "
-                            + entry.path("dataLoss").asText("no acknowledged write was lost"));
-        }
     }
 }

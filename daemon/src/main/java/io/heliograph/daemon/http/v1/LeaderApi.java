@@ -1,16 +1,17 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.Router;
+import io.heliograph.daemon.http.write.NotCommitted;
+import io.heliograph.daemon.json.RequestSchema;
+import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletionException;
 
 /** {@code POST /v1/leader}: transfers leadership. */
@@ -18,13 +19,18 @@ public record LeaderApi(ReplicatedLog log) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
+    @RequestSchema("transferLeadership")
+    record Transfer(String to) {}
+
+    @ResponseSchema("transferLeadership")
+    record Transferred(String leader) {}
+
     public void addTo(Router router) {
         router.add("POST", "/v1/leader", this::transferLeadership);
     }
 
     private ApiResponse transferLeadership(ApiRequest request) {
-        ObjectNode body = Json.body(request.body(), List.of("to"));
-        String to = Json.requiredText(body, "to");
+        String to = Json.body(request.body(), Transfer.class).to();
         if (log.member(to).isEmpty()) {
             throw new HttpProblem(
                     ProblemKind.UNKNOWN_MEMBER,
@@ -38,12 +44,12 @@ public record LeaderApi(ReplicatedLog log) {
         }
         try {
             log.transferLeadership(to, TIMEOUT).join();
-            return ApiResponse.ok(Json.object().put("leader", to));
+            return ApiResponse.ok(new Transferred(to));
         } catch (CompletionException e) {
             String detail = "transfer of leadership to " + to + " not confirmed: " + HttpProblem.messageOf(e, TIMEOUT);
             return HttpProblem.causeOf(e) instanceof IllegalArgumentException
-                    ? ProblemKind.CONFLICT.response(detail, Json.object().put("outcome", "refused"))
-                    : ProblemKind.OUTCOME_UNKNOWN.response(detail, Json.object().put("outcome", "unknown"));
+                    ? ProblemKind.CONFLICT.response(detail, NotCommitted.REFUSED)
+                    : ProblemKind.OUTCOME_UNKNOWN.response(detail, NotCommitted.UNKNOWN);
         }
     }
 }

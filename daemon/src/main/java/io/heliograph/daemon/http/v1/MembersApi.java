@@ -1,7 +1,5 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -11,7 +9,10 @@ import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.json.RequestSchema;
+import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.daemon.masters.WriteOutcome;
+import io.heliograph.net.HostPort;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.MemberChange;
@@ -27,46 +28,49 @@ public record MembersApi(LocalNode node, WriteHandler writes) {
 
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
 
+    @RequestSchema("addMember")
+    record AddMember(String id, HostPort raft, String http) {}
+
+    @RequestSchema("updateMember")
+    record ReplaceMember(HostPort raft, String http) {}
+
+    @ResponseSchema("Member")
+    record Member(String id, String raft, String http, boolean voting) {
+
+        static Member of(GroupMember member) {
+            return new Member(member.id(), member.raft(), member.http(), member.voting());
+        }
+    }
+
+    @ResponseSchema("MembersChanged")
+    record MembersChanged(String outcome, long index, List<Member> members) {}
+
     public void addTo(Router router) {
         router.add("GET", "/v1/members", request -> {
                     MembershipStatus status = node.log().membershipStatus();
                     if (status.state() != MembershipStatus.State.MEMBER) {
                         throw new HttpProblem(ProblemKind.CATCHING_UP, "this node is not a member: " + status.note());
                     }
-                    return ApiResponse.ok(list());
+                    return ApiResponse.list(list());
                 })
                 .add("POST", "/v1/members", RouteAccess.ADMIN, this::add)
                 .add("PUT", "/v1/members/{id}", RouteAccess.ADMIN, this::replace)
                 .add("DELETE", "/v1/members/{id}", RouteAccess.ADMIN, this::remove);
     }
 
-    private ArrayNode list() {
-        ArrayNode list = Json.array();
-        node.log().members().forEach(member -> list.add(json(member)));
-        return list;
-    }
-
-    static ObjectNode json(GroupMember member) {
-        return Json.object()
-                .put("id", member.id())
-                .put("raft", member.raft())
-                .put("http", member.http())
-                .put("voting", member.voting());
+    private List<Member> list() {
+        return node.log().members().stream().map(Member::of).toList();
     }
 
     private ApiResponse add(ApiRequest request) {
-        ObjectNode body = Json.body(request.body(), List.of("id", "raft", "http"));
-        MemberChange.Add add = checked(
-                Json.requiredText(body, "id"), Json.requiredText(body, "raft"), Json.requiredText(body, "http"));
-        return render(change(request, add));
+        AddMember body = Json.body(request.body(), AddMember.class);
+        return render(change(request, checked(body.id(), body.raft().toString(), body.http())));
     }
 
     private ApiResponse replace(ApiRequest request) {
-        ObjectNode body = Json.body(request.body(), List.of("raft", "http"));
+        ReplaceMember body = Json.body(request.body(), ReplaceMember.class);
         MemberChange.Replace replace = new MemberChange.Replace(
-                checkId(request.path("id")),
-                checkRaft(Json.requiredText(body, "raft")),
-                checkHttp(Json.requiredText(body, "http")));
+                checkId(request.path("id")), body.raft().toString(), checkHttp(body.http()));
         return render(change(request, replace));
     }
 
@@ -95,9 +99,7 @@ public record MembersApi(LocalNode node, WriteHandler writes) {
 
     private ApiResponse render(WriteOutcome outcome) {
         if (outcome instanceof WriteOutcome.MembersChanged changed) {
-            ObjectNode body = Json.object().put("outcome", "committed").put("index", changed.index());
-            body.set("members", list());
-            return ApiResponse.ok(body);
+            return ApiResponse.ok(new MembersChanged("committed", changed.index(), list()));
         }
         return WriteHandler.problem(outcome);
     }
@@ -106,7 +108,7 @@ public record MembersApi(LocalNode node, WriteHandler writes) {
      * @throws HttpProblem 400 if a value is invalid
      */
     public static MemberChange.Add checked(String id, String raft, String http) {
-        return new MemberChange.Add(checkId(id), checkRaft(raft), checkHttp(http));
+        return new MemberChange.Add(checkId(id), Fields.address("raft", raft).toString(), checkHttp(http));
     }
 
     private static String checkId(String id) {
@@ -114,10 +116,6 @@ public record MembersApi(LocalNode node, WriteHandler writes) {
             throw HttpProblem.badRequest("a node id is 1 to 64 letters, digits, dots, dashes and underscores");
         }
         return id;
-    }
-
-    private static String checkRaft(String raft) {
-        return Fields.address("raft", raft).toString();
     }
 
     private static String checkHttp(String http) {

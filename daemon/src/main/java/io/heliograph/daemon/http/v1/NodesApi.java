@@ -106,7 +106,7 @@ public final class NodesApi {
         json.put("term", status.term());
         json.set("leader", leader(status));
         json.put("hasQuorum", status.hasQuorum());
-        json.put("asOf", LocalNode.asOf(status));
+        json.put("asOf", LocalNode.asOf(status).toString());
         json.put("commitIndex", status.commitIndex());
         json.put("lastApplied", status.lastApplied());
         json.put("snapshotIndex", status.snapshotIndex());
@@ -126,7 +126,7 @@ public final class NodesApi {
                 .put("reason", warning.reason())
                 .put("command", warning.command()));
         ArrayNode members = json.putArray("members");
-        node.log().members().forEach(member -> members.add(MembersApi.json(member)));
+        node.log().members().forEach(member -> members.add(Json.tree(MembersApi.Member.of(member))));
         ArrayNode stores = json.putArray("stores");
         node.delivery().status().forEach(store -> stores.add(storeWithClusters(store)));
         return json;

@@ -1,9 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.http.server.ApiResponse;
-import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.notify.Receivers;
@@ -13,10 +11,10 @@ import java.util.concurrent.CompletableFuture;
 public record NotifyApi(Configuration.Notifications settings) {
 
     public void addTo(Router router) {
-        router.addSlow("POST", "/v1/notify", RouteAccess.WRITE, request -> {
-            ObjectNode json = Json.object();
-            Receivers.test(settings).forEach(json::put);
-            return CompletableFuture.completedFuture(ApiResponse.ok(json));
-        });
+        router.addSlow(
+                "POST",
+                "/v1/notify",
+                RouteAccess.WRITE,
+                request -> CompletableFuture.completedFuture(ApiResponse.map(Receivers.test(settings))));
     }
 }

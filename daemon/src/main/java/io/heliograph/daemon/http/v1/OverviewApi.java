@@ -26,6 +26,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -101,25 +102,23 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, Li
      */
     private record Member(JsonNode status, List<Store> stores, boolean isComparable) {
 
-        static Member of(JsonNode status, ArrayNode pendingOfAll, boolean isComparable) {
-            JsonNode own = pendingOfAll
-                    .valueStream()
-                    .filter(each -> each.path("id").equals(status.path("id")))
+        static Member of(JsonNode status, List<PendingApi.OfMember> pendingOfAll, boolean isComparable) {
+            PendingApi.Backlog own = pendingOfAll.stream()
+                    .filter(each -> each.id().equals(status.path("id").asText()))
                     .findFirst()
-                    .orElseGet(Json::object);
+                    .map(PendingApi.OfMember::backlog)
+                    .orElse(PendingApi.Backlog.UNKNOWN);
             return new Member(
                     status,
                     status.path("stores")
                             .valueStream()
                             .map(store -> {
-                                JsonNode name = store.path("name");
-                                JsonNode heads = own.path("stores").path(name.asText());
+                                String name = store.path("name").asText();
                                 Map<String, Long> pending = new HashMap<>();
-                                heads.forEach(head -> pending.put(
-                                        head.path("head").asText(),
-                                        head.path("delivered").asLong()));
-                                boolean isComplete = heads.isArray()
-                                        && own.path("truncated").valueStream().noneMatch(name::equals);
+                                own.stores()
+                                        .getOrDefault(name, List.of())
+                                        .forEach(head -> pending.put(head.head(), head.delivered()));
+                                boolean isComplete = own.isComplete(name);
                                 return new Store(store, Headline.severityOfStore(store), pending, isComplete);
                             })
                             .toList(),
@@ -192,8 +191,10 @@ public record OverviewApi(LocalNode node, NodesApi nodes, PendingApi pending, Li
                 .put("matching", rows.size())
                 .put("caller", caller.nameInHistory().isEmpty() ? null : caller.name())
                 .put("denied", denial(caller, null))
-                .put("pausedUntil", ClusterJson.deadline(node.state().pausedUntil()));
-        node.addAge(json);
+                .put(
+                        "pausedUntil",
+                        Objects.toString(ClusterJson.deadline(node.state().pausedUntil()), null));
+        json.setAll((ObjectNode) Json.tree(node.age()));
         json.set("status", new StatusApi(node, nodes, controller).status(statuses, current, 0));
         ArrayNode severities = json.putArray("nodes");
         for (Member member : members) {

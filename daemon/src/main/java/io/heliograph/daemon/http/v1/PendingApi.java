@@ -1,18 +1,22 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.raft.GroupMember;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code GET /v1/pending}: the write sets that are not delivered yet, for each store of each member. At most
@@ -23,8 +27,23 @@ public final class PendingApi {
     private static final int MAX_HEADS = Json.MAX_ELEMENTS;
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
+    /** @param backlog null for a member that has not responded */
+    @ResponseSchema("listPending")
+    record OfMember(String id, boolean reachable, @JsonUnwrapped @Nullable Backlog backlog) {}
+
+    record Backlog(Map<String, List<Head>> stores, List<String> truncated) {
+        static final Backlog UNKNOWN = new Backlog(Map.of(), List.of());
+
+        /** Whether it lists all write sets that the store lacks. */
+        boolean isComplete(String store) {
+            return stores.containsKey(store) && !truncated.contains(store);
+        }
+    }
+
+    record Head(String head, long desired, long delivered) {}
+
     private final Delivery delivery;
-    private final GroupQuery<String, ObjectNode> query;
+    private final GroupQuery<String, Backlog> query;
 
     public PendingApi(LocalNode node) {
         this.delivery = node.delivery();
@@ -32,37 +51,39 @@ public final class PendingApi {
     }
 
     public void addTo(Router router) {
-        router.addAsync("GET", "/v1/pending", request -> all().thenApply(list -> ApiResponse.ok(list)));
+        router.addAsync("GET", "/v1/pending", request -> all().thenApply(ApiResponse::list));
     }
 
     /** The response's body. */
-    CompletableFuture<ArrayNode> all() {
+    CompletableFuture<List<OfMember>> all() {
         return query.broadcast("", TIMEOUT).thenApply(PendingApi::list);
     }
 
-    private ObjectNode ownPending() {
-        ObjectNode body = Json.object();
-        ObjectNode stores = body.putObject("stores");
-        ArrayNode truncated = body.putArray("truncated");
+    private Backlog ownPending() {
+        Map<String, List<Head>> stores = new LinkedHashMap<>();
+        List<String> truncated = new ArrayList<>();
         delivery.pending(MAX_HEADS).forEach((store, heads) -> {
             if (heads.size() >= MAX_HEADS) {
                 truncated.add(store);
             }
-            ArrayNode list = stores.putArray(store);
-            heads.forEach(head -> list.addObject()
-                    .put("head", head.head())
-                    .put("desired", head.desired().value())
-                    .put("delivered", head.delivered().value()));
+            stores.put(
+                    store,
+                    heads.stream()
+                            .map(head -> new Head(
+                                    head.head(),
+                                    head.desired().value(),
+                                    head.delivered().value()))
+                            .toList());
         });
-        return body;
+        return new Backlog(stores, truncated);
     }
 
-    private static ArrayNode list(Map<GroupMember, Optional<ObjectNode>> pending) {
-        ArrayNode list = Json.array();
-        pending.forEach((member, answer) -> {
-            ObjectNode node = list.addObject().put("id", member.id()).put("reachable", answer.isPresent());
-            answer.ifPresent(node::setAll);
-        });
-        return list;
+    private static List<OfMember> list(Map<GroupMember, Optional<Backlog>> pending) {
+        return pending.entrySet().stream()
+                .map(each -> new OfMember(
+                        each.getKey().id(),
+                        each.getValue().isPresent(),
+                        each.getValue().orElse(null)))
+                .toList();
     }
 }

@@ -1,6 +1,8 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Rebuild;
 import io.heliograph.daemon.db.Schemas;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -14,13 +16,15 @@ import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.json.RequestSchema;
+import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code POST /v1/clusters/{alias}/rebuild}: begins to replace the data of a server. That can take hours, so the
@@ -28,8 +32,26 @@ import java.util.concurrent.CompletableFuture;
  */
 public record RebuildApi(LocalNode node, LiveController controller, WriteService service, WriteHandler writes) {
 
-    private static final List<String> FIELDS =
-            List.of("server", "donor", "method", "discardErrant", "discardSchemas", "expectedErrant", "dryRun");
+    @RequestSchema("rebuild")
+    record Begin(
+            HostPort server,
+            @Nullable HostPort donor,
+            Rebuild.@Nullable Method method,
+            boolean discardErrant,
+            @Nullable List<String> discardSchemas,
+            @Nullable String expectedErrant,
+            boolean dryRun) {}
+
+    @ResponseSchema(value = "Problem", isPart = true)
+    record Checked(String alias, HostPort server, List<BlockerJson> blockers) {}
+
+    record Planned(HostPort donor, Rebuild.Method method, String errantTransactions, List<String> warnings) {}
+
+    @ResponseSchema("rebuild")
+    record Result(
+            @JsonUnwrapped Checked checked,
+            @JsonUnwrapped @Nullable Planned planned,
+            @JsonInclude(Include.NON_NULL) @Nullable RebuildJson rebuild) {}
 
     public void addTo(Router router) {
         router.addSlow(
@@ -41,15 +63,11 @@ public record RebuildApi(LocalNode node, LiveController controller, WriteService
 
     private ApiResponse rebuild(ApiRequest request) {
         String alias = request.path("alias");
-        ObjectNode body = Json.body(request.body(), FIELDS);
-        HostPort server = Fields.address("server", Json.requiredText(body, "server"));
-        RebuildCheck.Options options = new RebuildCheck.Options(
-                Fields.optionalAddress(body, "donor").orElse(null),
-                Json.text(body, "method").map(RebuildApi::method).orElse(null),
-                Json.flag(body, "discardErrant"),
-                discardedSchemas(body),
-                0);
-        boolean isDryRun = DryRuns.isRequested(request, body);
+        Begin body = Json.body(request.body(), Begin.class);
+        HostPort server = body.server();
+        RebuildCheck.Options options =
+                new RebuildCheck.Options(body.donor(), body.method(), body.discardErrant(), discardedSchemas(body), 0);
+        boolean isDryRun = DryRuns.isRequested(request, body.dryRun());
         node.catchUp();
         ClustersApi.requireMonitored(node, alias, server);
         ClustersApi.requireMonitored(node, alias, options.donor());
@@ -61,22 +79,18 @@ public record RebuildApi(LocalNode node, LiveController controller, WriteService
                         () -> HttpProblem.conflict(
                                 "rebuild supports only MySQL and MariaDB, and needs topology.mysql and topology.replication on every node"));
         List<Blocker> blockers = check.blockers();
-        ObjectNode json = Json.object()
-                .put("alias", alias)
-                .put("server", server.toString())
-                .set("blockers", ClusterJson.blockers(blockers));
+        Checked checked = new Checked(alias, server, BlockerJson.of(blockers));
         if (!blockers.isEmpty()) {
-            return isDryRun ? ApiResponse.ok(json) : ReparentApi.blocked("the rebuild of " + server, blockers, json);
+            return isDryRun
+                    ? ApiResponse.ok(new Result(checked, null, null))
+                    : ReparentApi.blocked("the rebuild of " + server, blockers, checked);
         }
         Rebuild.Plan plan = check.plan();
         String errant = check.errant().toString();
-        json.put("donor", plan.donor().toString())
-                .put("method", plan.method().text())
-                .put("errantTransactions", errant)
-                .set("warnings", Json.array(check.warnings()));
+        Planned planned = new Planned(plan.donor(), plan.method(), errant, check.warnings());
         if (isDryRun) {
-            return ApiResponse.ok(json);
-        } else if (!Json.text(body, "expectedErrant").orElse(errant).equals(errant)) {
+            return ApiResponse.ok(new Result(checked, planned, null));
+        } else if (body.expectedErrant() != null && !errant.equals(body.expectedErrant())) {
             throw HttpProblem.conflict("the rebuild of " + server
                     + " was not started: its errant transactions have changed since the dry run");
         }
@@ -87,19 +101,11 @@ public record RebuildApi(LocalNode node, LiveController controller, WriteService
         if (!(outcome instanceof WriteOutcome.Committed)) {
             return writes.render(outcome);
         }
-        ClusterJson.rebuild(node.cluster(alias), server).ifPresent(rebuild -> json.set("rebuild", rebuild));
-        return ApiResponse.ok(json);
+        return ApiResponse.ok(new Result(checked, planned, RebuildJson.lastOf(node.cluster(alias), server)));
     }
 
-    private static Rebuild.Method method(String text) {
-        return Arrays.stream(Rebuild.Method.values())
-                .filter(method -> method.text().equals(text))
-                .findFirst()
-                .orElseThrow(() -> Fields.invalid("method", "should be clone or hook, not '" + text + "'"));
-    }
-
-    private static List<String> discardedSchemas(ObjectNode body) {
-        List<String> names = Json.texts(body, "discardSchemas");
+    private static List<String> discardedSchemas(Begin body) {
+        List<String> names = Fields.orEmpty(body.discardSchemas());
         if (names.size() > Rebuild.Plan.MAX_DISCARDED_SCHEMAS
                 || names.stream().anyMatch(name -> name.length() > Schemas.MAX_NAME_LENGTH)) {
             throw Fields.invalid(

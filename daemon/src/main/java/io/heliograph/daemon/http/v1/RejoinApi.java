@@ -1,6 +1,5 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -16,6 +15,8 @@ import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.json.RequestSchema;
+import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
@@ -32,6 +33,21 @@ public record RejoinApi(LocalNode node, LiveController controller, WriteService 
 
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
+    @RequestSchema("rejoin")
+    record Rejoin(HostPort server) {}
+
+    @ResponseSchema("rejoin")
+    record Result(String alias, HostPort server, HostPort master, Progress outcome) {}
+
+    enum Progress {
+        REJOINED,
+        UNCHANGED,
+        PENDING
+    }
+
+    @ResponseSchema(value = "Problem", isPart = true)
+    record Blocked(List<BlockerJson> blockers) {}
+
     public void addTo(Router router) {
         router.addSlow(
                 "POST",
@@ -42,28 +58,19 @@ public record RejoinApi(LocalNode node, LiveController controller, WriteService 
 
     private ApiResponse rejoin(ApiRequest request) {
         String alias = request.path("alias");
-        HostPort server =
-                Fields.address("server", Json.requiredText(Json.body(request.body(), List.of("server")), "server"));
+        HostPort server = Json.body(request.body(), Rejoin.class).server();
         node.catchUp();
         ClustersApi.requireMonitored(node, alias, server);
         RegisteredCluster cluster = node.cluster(alias);
         HostPort master = cluster.master().address();
         ClusterView view = read(cluster);
-        ObjectNode json = Json.object()
-                .put("alias", alias)
-                .put("server", server.toString())
-                .put("master", master.toString());
-        boolean isAttached = master.equals(view.get(server).source());
-        if (isAttached
-                && !cluster.roles().isOutOfService(server)
-                && view.get(server).receiving()
-                && view.get(server).server().isReplicating()) {
-            return ApiResponse.ok(json.put("outcome", "unchanged"));
+        if (RejoinCheck.isUnnecessary(cluster, view, server)) {
+            return ApiResponse.ok(new Result(alias, server, master, Progress.UNCHANGED));
         }
         Optional<Blocker> blocker = RejoinCheck.blocker(cluster, view, server);
         if (blocker.isPresent()) {
             return ProblemKind.CONFLICT.response(
-                    blocker.get().text(), Json.object().set("blockers", ClusterJson.blockers(List.of(blocker.get()))));
+                    blocker.get().text(), new Blocked(BlockerJson.of(List.of(blocker.get()))));
         }
         WriteOutcome outcome = writes.commit(
                 request,
@@ -73,23 +80,22 @@ public record RejoinApi(LocalNode node, LiveController controller, WriteService 
         if (!(outcome instanceof WriteOutcome.Committed)) {
             return writes.render(outcome);
         }
-        long now = System.currentTimeMillis();
-        // a pause postpones the repointing, but not the start of threads that the operator has asked for
-        if (!isAttached && (node.state().pausedUntil(cluster) > now || cluster.isInMaintenance(server, now))) {
-            return ApiResponse.ok(json.put("outcome", "pending"));
+        if (RejoinCheck.isPostponed(
+                cluster, view, server, node.state().pausedUntil(cluster), System.currentTimeMillis())) {
+            return ApiResponse.ok(new Result(alias, server, master, Progress.PENDING));
         }
         Polling.await(
                         System.nanoTime() + TIMEOUT.toNanos(),
                         50,
                         () -> !node.cluster(alias).roles().of(server).mustRejoin())
                 .join();
-        return result(node.cluster(alias), server, json);
+        return result(node.cluster(alias), server, master);
     }
 
-    private ApiResponse result(RegisteredCluster cluster, HostPort server, ObjectNode json) {
+    private ApiResponse result(RegisteredCluster cluster, HostPort server, HostPort master) {
         ProbeResult probe = read(cluster).get(server);
         if (probe.receiving() && probe.server().isReplicating()) {
-            return ApiResponse.ok(json.put("outcome", "rejoined"));
+            return ApiResponse.ok(new Result(cluster.alias(), server, master, Progress.REJOINED));
         } else if (cluster.roles().of(server).mustRejoin()) {
             return ProblemKind.OUTCOME_UNKNOWN.response(
                     "the leader is still trying to attach " + server + "; its log says why");

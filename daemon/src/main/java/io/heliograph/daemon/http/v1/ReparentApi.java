@@ -1,9 +1,10 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.Step;
+import io.heliograph.daemon.admin.Reparents;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.plan.Request;
@@ -17,11 +18,15 @@ import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.json.Range;
+import io.heliograph.daemon.json.RequestSchema;
+import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -43,58 +48,93 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
 
     private static final Duration PROMOTION_TIMEOUT = Duration.ofSeconds(12);
 
+    /** The fields that both requests have. */
+    private interface Guarded {
+        @Nullable
+        HostPort expected();
+
+        boolean dryRun();
+    }
+
+    @RequestSchema("switchover")
+    record Switchover(
+            @Nullable List<String> allowUsers,
+            @Nullable HostPort candidate,
+            boolean dryRun,
+            @Nullable HostPort expected,
+            @Nullable List<String> ignore,
+            @Nullable String reason)
+            implements Guarded {}
+
+    @RequestSchema("failover")
+    record Failover(
+            @Nullable HostPort candidate,
+            boolean dryRun,
+            @Nullable HostPort expected,
+            boolean force,
+            @Range(min = 0) @Nullable Long maxLostTransactions,
+            @Nullable String reason,
+            boolean skipHooks)
+            implements Guarded {}
+
+    @ResponseSchema(value = "Problem", isPart = true)
+    record Summary(
+            String alias,
+            HostPort from,
+            @Nullable HostPort to,
+            long lostTransactions,
+            @JsonInclude(Include.NON_EMPTY) List<String> warnings,
+            List<BlockerJson> blockers) {}
+
+    @ResponseSchema("ReparentResult")
+    record Preview(@JsonUnwrapped Summary summary, @JsonUnwrapped DryRuns.Outlook outlook) {}
+
+    @ResponseSchema("ReparentResult")
+    record Completed(@JsonUnwrapped Summary summary, @JsonUnwrapped TimelineJson steps, String reason, long revision) {}
+
+    @ResponseSchema(value = "Problem", isPart = true)
+    record OtherMaster(HostPort actual) {}
+
     public void addTo(Router router) {
         router.addSlow("POST", "/v1/clusters/{alias}/switchover", RouteAccess.WRITE, this::switchover);
         router.addSlow("POST", "/v1/clusters/{alias}/failover", RouteAccess.WRITE, this::failover);
     }
 
     private CompletableFuture<ApiResponse> switchover(ApiRequest request) {
-        ObjectNode body =
-                Json.body(request.body(), List.of("allowUsers", "candidate", "dryRun", "expected", "ignore", "reason"));
-        Request wanted = Request.switchover(
-                Fields.optionalAddress(body, "candidate").orElse(null), ignored(body), reason(body, "switchover"));
-        return reparent(request, wanted, body);
+        Switchover body = Json.body(request.body(), Switchover.class);
+        Set<Blocker.Kind> ignored = Fields.orEmpty(body.ignore()).stream()
+                .map(ReparentApi::ignorable)
+                .collect(Collectors.toSet());
+        Request wanted = Request.switchover(body.candidate(), ignored, reason(body.reason(), "switchover"));
+        return reparent(request, wanted, body, Set.copyOf(Fields.orEmpty(body.allowUsers())), Long.MAX_VALUE);
     }
 
     private CompletableFuture<ApiResponse> failover(ApiRequest request) {
-        if (hasMaster(request.body())) {
+        if (Json.hasField(request.body(), "master")) {
             throw HttpProblem.badRequest(
                     "a failover promotes a replica, and takes no master; to publish a master, run heliograph publish,"
                             + " or send this body to PUT /v1/clusters/" + request.path("alias") + "/master");
         }
-        ObjectNode body = Json.body(
-                request.body(),
-                List.of("candidate", "dryRun", "expected", "force", "maxLostTransactions", "reason", "skipHooks"));
-        if (Json.flag(body, "skipHooks") && !Json.flag(body, "force")) {
+        Failover body = Json.body(request.body(), Failover.class);
+        if (body.skipHooks() && !body.force()) {
             throw HttpProblem.badRequest("--skip-hooks needs --force, because nothing then fences the old master");
         }
         Request wanted = Request.failover(
-                        Fields.optionalAddress(body, "candidate").orElse(null),
-                        Json.flag(body, "force"),
-                        reason(body, Json.flag(body, "force") ? "forced failover" : "manual failover"))
-                .withSkipsHooks(Json.flag(body, "skipHooks"));
-        return reparent(request, wanted, body);
+                        body.candidate(),
+                        body.force(),
+                        reason(body.reason(), body.force() ? "forced failover" : "manual failover"))
+                .withSkipsHooks(body.skipHooks());
+        return reparent(
+                request,
+                wanted,
+                body,
+                Set.of(),
+                Objects.requireNonNullElse(body.maxLostTransactions(), Long.MAX_VALUE));
     }
 
-    private static boolean hasMaster(String body) {
-        try {
-            return Json.parse(body).has("master");
-        } catch (JsonProcessingException e) {
-            return false; // Json.body reports the syntax error
-        }
-    }
-
-    private static String reason(ObjectNode body, String fallback) {
-        String reason = Fields.reason(body);
+    private static String reason(@Nullable String given, String fallback) {
+        String reason = Fields.reason(given);
         return reason.isEmpty() ? fallback : reason;
-    }
-
-    private static Set<Blocker.Kind> ignored(ObjectNode body) {
-        return body.path("ignore").equals(Json.array())
-                ? Set.of()
-                : Json.texts(body, "ignore").stream()
-                        .map(ReparentApi::ignorable)
-                        .collect(Collectors.toSet());
     }
 
     private static Blocker.Kind ignorable(String name) {
@@ -106,27 +146,34 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
                                 + IGNORABLE.stream().map(Blocker.Kind::text).collect(Collectors.joining(", "))));
     }
 
-    private CompletableFuture<ApiResponse> reparent(ApiRequest request, Request wanted, ObjectNode body) {
+    private CompletableFuture<ApiResponse> reparent(
+            ApiRequest request, Request wanted, Guarded body, Set<String> allowedUsers, long maxLost) {
         RegisteredCluster cluster = node.cluster(request.path("alias"));
         String alias = cluster.alias();
         HostPort master = cluster.master().address();
-        HostPort expected = Fields.optionalAddress(body, "expected").orElse(master);
+        HostPort expected = Objects.requireNonNullElse(body.expected(), master);
         if (!expected.equals(master)) {
             return CompletableFuture.completedFuture(ProblemKind.CONFLICT.response(
                     "nothing was changed, because the master of " + alias + " is now " + master + ", not " + expected,
-                    Json.object().put("actual", master.toString())));
+                    new OtherMaster(master)));
         }
         String operation = (wanted.isFailover() ? "the failover of " : "the switchover of ") + alias;
-        long maxLost = Fields.number(body, "maxLostTransactions", 0).orElse(Long.MAX_VALUE);
-        boolean isDryRun = DryRuns.isRequested(request, body);
-        Plan plan = clusters.controller().planner().plan(cluster, wanted, Set.copyOf(Json.texts(body, "allowUsers")));
-        ObjectNode json = describe(cluster, plan);
+
+        boolean isDryRun = DryRuns.isRequested(request, body.dryRun());
+        Plan plan = clusters.controller().planner().plan(cluster, wanted, allowedUsers);
+        Summary planned = new Summary(
+                alias,
+                master,
+                plan.candidate(),
+                plan.lostTransactions(),
+                plan.blockers().isEmpty() ? plan.warnings() : List.of(),
+                BlockerJson.of(plan.blockers()));
         if (isDryRun) {
-            return CompletableFuture.completedFuture(
-                    ApiResponse.ok(ClusterJson.addOperation(cluster, json).set("readiness", clusters.assess(cluster))));
+            return CompletableFuture.completedFuture(ApiResponse.ok(new Preview(
+                    planned, new DryRuns.Outlook(OperationJson.lastOf(cluster), clusters.assess(cluster)))));
         }
         if (!plan.blockers().isEmpty()) {
-            return CompletableFuture.completedFuture(blocked(operation, plan.blockers(), json));
+            return CompletableFuture.completedFuture(blocked(operation, plan.blockers(), planned));
         }
         if (plan.lostTransactions() > maxLost) {
             throw HttpProblem.conflict(
@@ -139,100 +186,64 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
         return begun instanceof WriteOutcome.Committed committed
                 ? awaitPromotion(node, alias, committed.revision().index())
                         .thenCompose(reparent -> awaitOutcome(alias, reparent, end))
-                        .thenApply(reparent -> result(alias, operation, json, reparent))
+                        .thenApply(reparent -> result(alias, operation, planned, reparent))
                 : CompletableFuture.completedFuture(writes.render(begun));
     }
 
-    /** The 409 for an operation with at least one blocker; has the fields of {@code json}. */
-    static ApiResponse blocked(String operation, List<Blocker> blockers, ObjectNode json) {
+    /** The 409 for an operation with at least one blocker; has the fields of {@code details}. */
+    static ApiResponse blocked(String operation, List<Blocker> blockers, Record details) {
         List<String> problems = blockers.stream().map(Blocker::text).toList();
         if (problems.size() == 1) {
-            return ProblemKind.CONFLICT.response(problems.get(0), json);
+            return ProblemKind.CONFLICT.response(problems.get(0), details);
         }
-        json.set("problems", Json.array(problems));
-        return ProblemKind.CONFLICT.response(operation + " has " + problems.size() + " blockers", json);
+
+        return ProblemKind.CONFLICT.response(
+                operation + " has " + problems.size() + " blockers", details, new ProblemKind.Causes(problems));
     }
 
     /** Returns the newest state of the reparent, so that the response can report the outage, and a failed hook. */
     private CompletableFuture<@Nullable Reparent> awaitOutcome(String alias, @Nullable Reparent promoted, long end) {
-        if (promoted == null || !isPromoted(promoted)) {
+        if (promoted == null || !Reparents.isPromoted(promoted)) {
             return CompletableFuture.completedFuture(promoted);
         }
         return Polling.await(end, 20, () -> {
                     Reparent current = find(node, alias, promoted.id());
-                    return current == null || (!isPostPromoteDue(current) && !current.awaitsFirstCommit());
+                    return current == null
+                            || (!Reparents.isPostPromoteDue(current, hasPostPromoteHook())
+                                    && !current.awaitsFirstCommit());
                 })
                 .<@Nullable Reparent>thenApply(
                         inTime -> Objects.requireNonNullElse(find(node, alias, promoted.id()), promoted));
     }
 
-    private boolean isPostPromoteDue(@Nullable Reparent reparent) {
-        return reparent != null
-                && reparent.phase() == Reparent.Phase.REPOINTING
-                && clusters.controller().isConfigured(Hook.POST_PROMOTE)
-                && !reparent.has(Reparent.Fact.SKIPS_HOOKS)
-                && reparent.progress().postPromoteFailure() == null;
-    }
-
-    private static ObjectNode describe(RegisteredCluster cluster, Plan plan) {
-        ObjectNode json = Json.object()
-                .put("alias", cluster.alias())
-                .put("from", cluster.master().address().toString())
-                .put("to", Objects.toString(plan.candidate(), null))
-                .put("lostTransactions", plan.lostTransactions());
-        if (plan.blockers().isEmpty()) {
-            plan.warnings().forEach(warning -> addWarning(json, warning));
-        }
-        return json.set("blockers", ClusterJson.blockers(plan.blockers()));
-    }
-
-    private static void addWarning(ObjectNode json, String warning) {
-        json.withArrayProperty("warnings").add(warning);
-    }
-
-    private ApiResponse result(String alias, String operation, ObjectNode planned, @Nullable Reparent reparent) {
+    private ApiResponse result(String alias, String operation, Summary planned, @Nullable Reparent reparent) {
         if (reparent == null) {
             return ProblemKind.CONFLICT.response(
                     operation + " was superseded by another change; see heliograph cluster show " + alias);
         }
-        ClusterJson.addTimeline(reparent.timeline(), planned);
-        if (isPending(reparent)) {
+        TimelineJson steps = TimelineJson.of(reparent.timeline());
+        if (Reparents.isPending(reparent)) {
             return ProblemKind.OUTCOME_UNKNOWN.response(
                     operation + " is still running; heliograph cluster show " + alias
                             + " says what it waits for, and heliograph abort " + alias + " ends it",
-                    planned);
+                    planned,
+                    steps);
         }
-        if (reparent.to().equals(reparent.from())) {
-            return ProblemKind.CONFLICT.response(reparent.reason(), planned);
+        Optional<String> failure = Reparents.failure(operation, alias, reparent);
+        if (failure.isPresent()) {
+            return ProblemKind.CONFLICT.response(failure.get(), planned, steps);
         }
-        if (!isPromoted(reparent)) {
-            return ProblemKind.CONFLICT.response(
-                    operation + " was aborted after " + reparent.to() + " was published; see heliograph cluster show "
-                            + alias,
-                    planned);
-        }
-        if (isPostPromoteDue(reparent)) {
-            addWarning(planned, "post-promote has not ended; see heliograph cluster show " + alias);
-        }
-        Optional.ofNullable(reparent.progress().postPromoteFailure())
-                .filter(text -> !text.isEmpty())
-                .ifPresent(text -> addWarning(planned, text));
-        return ApiResponse.ok(planned.put("from", reparent.from().toString())
-                .put("to", reparent.to().toString())
-                .put("reason", reparent.reason())
-                .put("revision", node.cluster(alias).revision().value()));
+        List<String> warnings = new ArrayList<>(planned.warnings());
+        Reparents.postPromoteWarning(alias, reparent, hasPostPromoteHook()).ifPresent(warnings::add);
+        return ApiResponse.ok(new Completed(
+                new Summary(alias, reparent.from(), reparent.to(), planned.lostTransactions(), warnings, List.of()),
+                steps,
+                reparent.reason(),
+                node.cluster(alias).revision().value()));
     }
 
-    /** Whether the reparent has made a new master writable. */
-    public static boolean isPromoted(Reparent reparent) {
-        return !reparent.to().equals(reparent.from())
-                && reparent.timeline().stream().anyMatch(step -> step.type() == Step.Type.PROMOTED);
-    }
-
-    /** Whether the reparent has yet to make a master writable. */
-    static boolean isPending(@Nullable Reparent reparent) {
-        return reparent != null
-                && (reparent.phase() == Reparent.Phase.DEMOTING || reparent.phase() == Reparent.Phase.PROMOTING);
+    private boolean hasPostPromoteHook() {
+        return clusters.controller().isConfigured(Hook.POST_PROMOTE);
     }
 
     /**
@@ -242,7 +253,8 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
      */
     public static CompletableFuture<@Nullable Reparent> awaitPromotion(LocalNode node, String alias, long id) {
         long end = System.nanoTime() + PROMOTION_TIMEOUT.toNanos();
-        return Polling.await(end, 20, () -> node.state().lastIndex() >= id && !isPending(find(node, alias, id)))
+        return Polling.await(
+                        end, 20, () -> node.state().lastIndex() >= id && !Reparents.isPending(find(node, alias, id)))
                 .<@Nullable Reparent>thenApply(inTime -> find(node, alias, id));
     }
 

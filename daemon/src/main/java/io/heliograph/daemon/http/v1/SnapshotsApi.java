@@ -7,6 +7,7 @@ import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.json.ResponseSchema;
 import java.time.Duration;
 import java.util.Base64;
 import java.util.concurrent.CompletableFuture;
@@ -17,6 +18,12 @@ import java.util.concurrent.TimeUnit;
 public record SnapshotsApi(LocalNode node) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+    @ResponseSchema("takeSnapshot")
+    record Taken(long snapshotIndex) {}
+
+    @ResponseSchema("getNewestSnapshot")
+    record Saved(String node, String bytes) {}
 
     public void addTo(Router router) {
         router.add("POST", "/v1/snapshots", request -> takeSnapshot())
@@ -29,15 +36,12 @@ public record SnapshotsApi(LocalNode node) {
 
     private ApiResponse takeSnapshot() {
         long index = await(node.log().takeSnapshot(), "cannot take a snapshot: ");
-        return ApiResponse.ok(Json.object().put("snapshotIndex", index));
+        return ApiResponse.ok(new Taken(index));
     }
 
     private String saveSnapshot() {
         byte[] bytes = await(node.log().saveSnapshot(), "cannot save a snapshot: ");
-        return Json.object()
-                .put("node", node.id())
-                .put("bytes", Base64.getEncoder().encodeToString(bytes))
-                .toString();
+        return Json.text(new Saved(node.id(), Base64.getEncoder().encodeToString(bytes)));
     }
 
     private static <T> T await(CompletableFuture<T> snapshot, String failure) {

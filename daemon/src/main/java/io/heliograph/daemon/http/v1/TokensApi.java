@@ -1,13 +1,15 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.AccessToken;
 import io.heliograph.command.Command;
+import io.heliograph.daemon.admin.TokenRevocation;
 import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.auth.Role;
 import io.heliograph.daemon.auth.SecretHash;
 import io.heliograph.daemon.auth.Tokens;
-import io.heliograph.daemon.auth.Tokens.Token;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.config.TokensFile;
 import io.heliograph.daemon.group.GroupQuery;
@@ -19,6 +21,9 @@ import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.json.NotEmpty;
+import io.heliograph.daemon.json.RequestSchema;
+import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import java.time.Duration;
@@ -36,6 +41,32 @@ import org.jspecify.annotations.Nullable;
 public final class TokensApi {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+    /** @param clusters an empty list is probably a client's mistake, and must not yield a token for all clusters */
+    @RequestSchema("createToken")
+    record Create(
+            String name,
+            Role role,
+            @NotEmpty @Nullable List<String> clusters,
+            @Nullable String expiresIn,
+            @Nullable String hash) {}
+
+    @ResponseSchema("createToken")
+    record Created(
+            String name, String role, List<String> clusters, @JsonInclude(Include.NON_NULL) @Nullable String token) {}
+
+    @ResponseSchema("Token")
+    record Listed(
+            String name,
+            String role,
+            List<String> clusters,
+            boolean inFile,
+            @JsonUnwrapped @Nullable Lifetime lifetime) {}
+
+    record Lifetime(String createdBy, Instant created, @Nullable Instant expires, boolean expired) {}
+
+    @ResponseSchema("revokeToken")
+    record Revoked(String name, List<String> notAsked) {}
 
     private final LocalNode node;
     private final WriteService service;
@@ -76,38 +107,34 @@ public final class TokensApi {
     }
 
     private ApiResponse list() {
-        Stream<ObjectNode> inFile = accepted.ofFile().entrySet().stream().map(each -> json(
+        Stream<Listed> inFile = accepted.ofFile().entrySet().stream()
+                .map(each -> new Listed(
                         each.getKey(),
                         each.getValue().role().word(),
-                        each.getValue().clusters())
-                .put("inFile", true));
-        Stream<ObjectNode> inGroup = node.state().tokens().byName().values().stream()
-                .map(token -> json(token.name(), token.role(), token.clusters())
-                        .put("inFile", false)
-                        .put("createdBy", token.createdBy())
-                        .put("created", time(token.createdAt()))
-                        .put("expires", token.expiresAt() == 0 ? null : time(token.expiresAt()))
-                        .put("expired", token.isExpired(clock.millis())));
-        return ApiResponse.ok(Json.list(Stream.concat(inFile, inGroup)));
+                        each.getValue().clusters(),
+                        true,
+                        null));
+        Stream<Listed> inGroup = node.state().tokens().byName().values().stream()
+                .map(token -> new Listed(token.name(), token.role(), token.clusters(), false, lifetime(token)));
+        return ApiResponse.list(Stream.concat(inFile, inGroup));
     }
 
-    private static ObjectNode json(String name, String role, List<String> clusters) {
-        return Json.object().put("name", name).put("role", role).set("clusters", Json.array(clusters));
-    }
-
-    private static String time(long millis) {
-        return Instant.ofEpochMilli(millis).toString();
+    private Lifetime lifetime(AccessToken token) {
+        return new Lifetime(
+                token.createdBy(),
+                Instant.ofEpochMilli(token.createdAt()),
+                token.expiresAt() == 0 ? null : Instant.ofEpochMilli(token.expiresAt()),
+                token.isExpired(clock.millis()));
     }
 
     private ApiResponse create(ApiRequest request) {
-        ObjectNode body = Json.body(request.body(), List.of("name", "role", "clusters", "expiresIn", "hash"));
-        String name = HttpProblem.checked("", Json.requiredText(body, "name"), TokensFile::checkName);
-        Role role = Role.of(Json.requiredText(body, "role"))
-                .orElseThrow(() -> HttpProblem.badRequest("role should be read, write or admin"));
-        List<String> clusters = Json.texts(body, "clusters");
+        Create body = Json.body(request.body(), Create.class);
+        String name = HttpProblem.checked("", body.name(), TokensFile::checkName);
+        Role role = body.role();
+        List<String> clusters = Fields.orEmpty(body.clusters());
         HttpProblem.checked("the field clusters ", clusters, given -> Tokens.checkClusters(role, given));
         long now = clock.millis();
-        long expiresAt = Json.text(body, "expiresIn")
+        long expiresAt = Optional.ofNullable(body.expiresIn())
                 .map(text -> now
                         + Durations.parse(text)
                                 .filter(duration -> !duration.isZero())
@@ -122,7 +149,7 @@ public final class TokensApi {
             }
         });
         String secret = SecretHash.generate();
-        Optional<String> given = Json.text(body, "hash");
+        Optional<String> given = Optional.ofNullable(body.hash());
         SecretHash hash = given.map(text -> HttpProblem.valid("hash ", () -> SecretHash.parse(text)))
                 .orElseGet(() -> SecretHash.ofGenerated(secret));
         AccessToken token = new AccessToken(
@@ -131,51 +158,29 @@ public final class TokensApi {
         if (!(outcome instanceof WriteOutcome.Committed)) {
             return WriteHandler.problem(outcome);
         }
-        ObjectNode created = json(name, role.word(), clusters);
-        if (given.isEmpty()) {
-            created.put("token", Tokens.bearer(name, secret));
-        }
-        return ApiResponse.ok(created);
+        return ApiResponse.ok(
+                new Created(name, role.word(), clusters, given.isEmpty() ? Tokens.bearer(name, secret) : null));
     }
 
     private ApiResponse revoke(ApiRequest request) {
         String name = request.path("name");
-        Tokens known = accepted.get();
-        // another node can have it in its file
-        boolean mayBeLast =
-                (isAdmin(known.tokens().get(name)) || !known.tokens().containsKey(name))
-                        && known.certificates().values().stream().noneMatch(caller -> caller.role() == Role.ADMIN);
-        List<String> others = known.tokens().entrySet().stream()
-                .filter(each -> !each.getKey().equals(name) && isAdmin(each.getValue()))
-                .map(each -> each.getValue().hash().toString())
-                .toList();
-        if (isAdmin(known.tokens().get(name)) && mayBeLast && others.isEmpty()) {
-            throw HttpProblem.conflict(
-                    "'" + name + "' is the only token that can always create others; create another one first");
-        }
+        List<String> otherAdmins = HttpProblem.require(TokenRevocation.remainingAdmins(accepted.get(), name));
         Map<String, Optional<String>> inFiles = inFiles(name);
         List<String> hashes = inFiles.values().stream()
                 .flatMap(Optional::stream)
                 .filter(hash -> !hash.isEmpty())
                 .distinct()
                 .toList();
-        WriteOutcome outcome = writes.commit(
-                request, () -> service.append(new Command.RevokeToken(name, hashes, mayBeLast ? others : List.of())));
+        WriteOutcome outcome =
+                writes.commit(request, () -> service.append(new Command.RevokeToken(name, hashes, otherAdmins)));
         if (!(outcome instanceof WriteOutcome.Committed)) {
             return WriteHandler.problem(outcome);
         }
-        ObjectNode revoked = Json.object().put("name", name);
-        revoked.set(
-                "notAsked",
-                Json.array(inFiles.entrySet().stream()
+        return ApiResponse.ok(new Revoked(
+                name,
+                inFiles.entrySet().stream()
                         .filter(each -> each.getValue().isEmpty())
                         .map(Map.Entry::getKey)
                         .toList()));
-        return ApiResponse.ok(revoked);
-    }
-
-    /** Whether this is an admin token that can always create others. */
-    private boolean isAdmin(@Nullable Token token) {
-        return token != null && token.role() == Role.ADMIN && token.expiresAt() == 0;
     }
 }

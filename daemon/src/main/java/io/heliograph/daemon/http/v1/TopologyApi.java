@@ -1,8 +1,11 @@
 package io.heliograph.daemon.http.v1;
 
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.admin.ReportedPromotion;
+import io.heliograph.daemon.admin.SettingsPatch;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.control.Controller;
@@ -25,12 +28,16 @@ import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.v1.OverviewApi.Verdict;
 import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.http.write.NotCommitted;
 import io.heliograph.daemon.http.write.WriteHandler;
-import io.heliograph.daemon.masters.WriteOutcome;
+import io.heliograph.daemon.json.Range;
+import io.heliograph.daemon.json.RequestSchema;
+import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -51,6 +58,65 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
     /** A hook gets its response this long before its report expires, so that the condition still refers to it. */
     private static final Duration HOOK_MARGIN = Duration.ofMillis(500);
 
+    @RequestSchema("discoverServers")
+    record Discover(
+            @Nullable String alias,
+            @Nullable String kind,
+            @Nullable List<HostPort> servers,
+            @Nullable List<HostPort> monitored,
+            @Nullable List<HostPort> allowed) {}
+
+    @ResponseSchema("discoverServers")
+    record Discovered(List<HostPort> notProbed, List<String> warnings, List<DiscoveredServer> servers) {}
+
+    record DiscoveredServer(@JsonUnwrapped Finding finding, boolean applying, HostPort server) {}
+
+    /** @param register ignored, so that a hook can send the same body to publish a master */
+    @RequestSchema("reportPromotion")
+    record Promotion(HostPort master, boolean register, @Range(min = 1) @Nullable Long generation) {}
+
+    @ResponseSchema("Topology")
+    record Topology(
+            HostPort master,
+            boolean blank,
+            Severity severity,
+            @JsonUnwrapped ClusterJson.Monitored monitored,
+            Verdict health,
+            Verdict failover,
+            @JsonInclude(Include.NON_NULL) @Nullable OperationJson lastOperation,
+            List<Server> servers) {}
+
+    record Server(
+            HostPort server,
+            boolean eligible,
+            String blocker,
+            boolean known,
+            @Nullable Integer lagSeconds,
+            Map<String, Probe> probes,
+            @Nullable String dataCentre,
+            @Nullable HostPort source,
+            boolean receiving,
+            @Nullable String version,
+            @Nullable String position,
+            @Nullable String semiSync,
+            @Nullable String errantTransactions,
+            Verdict health) {}
+
+    record Probe(@JsonUnwrapped Finding finding, long ageMillis, long sinceMillis) {}
+
+    record Finding(String state, boolean writable, @Nullable HostPort source, boolean receiving, String note) {
+
+        static Finding of(ProbeResult probe) {
+            ProbeResult.State state = probe.isDown() ? ProbeResult.State.UNREACHABLE : probe.state();
+            return new Finding(
+                    state.name().toLowerCase(Locale.ROOT),
+                    probe.writable(),
+                    probe.source(),
+                    probe.receiving(),
+                    probe.note());
+        }
+    }
+
     public void addTo(Router router) {
         router.addAsync("GET", "/v1/clusters/{alias}/topology", this::show)
                 .addAsync("POST", "/v1/clusters/{alias}/promotion", this::reportPromotion)
@@ -59,38 +125,31 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
 
     /** Needs the role admin, because the node logs in to the named servers. */
     private CompletableFuture<ApiResponse> discover(ApiRequest request) {
-        ObjectNode body = Json.body(request.body(), List.of("alias", "kind", "servers", "monitored", "allowed"));
-        Monitoring.Kind kind = Fields.kind(body).orElse(Monitoring.Kind.MYSQL);
-        List<HostPort> from = Fields.addresses(body, "servers").orElse(List.of());
-        List<HostPort> monitored = Fields.addresses(body, "monitored").orElse(List.of());
-        List<HostPort> allowed = Fields.addresses(body, "allowed").orElse(List.of());
+        Discover body = Json.body(request.body(), Discover.class);
+        Monitoring.Kind kind = HttpProblem.valid("", () -> SettingsPatch.parseKind(body.kind()));
+        List<HostPort> from = Fields.orEmpty(body.servers());
+        List<HostPort> monitored = Fields.orEmpty(body.monitored());
+        List<HostPort> allowed = Fields.orEmpty(body.allowed());
         if (!controller.kinds().contains(kind)) {
             throw HttpProblem.badRequest("node " + node.id() + " has no login for "
                     + kind.name().toLowerCase(Locale.ROOT) + ": see topology in its configuration");
         }
         List<HostPort> all =
                 Stream.of(from, monitored, allowed).flatMap(List::stream).toList();
-        NamedServers.Request named =
-                controller.named().name(Json.text(body, "alias").orElse(""), kind, all);
+        NamedServers.Request named = controller.named().name(Objects.requireNonNullElse(body.alias(), ""), kind, all);
         return controller
                 .find(kind, from, monitored, allowed)
                 .whenComplete((found, failure) -> named.close())
-                .thenApply(found -> {
-                    ObjectNode json = Json.object();
-                    json.set("notProbed", ClusterJson.addresses(found.notProbed()));
-                    json.set("warnings", Json.array(found.warnings()));
-                    json.set("servers", probed(found.servers()));
-                    return ApiResponse.ok(json);
-                });
+                .thenApply(found ->
+                        ApiResponse.ok(new Discovered(found.notProbed(), found.warnings(), probed(found.servers()))));
     }
 
-    /** Renders fresh probes as a list of the schema {@code DiscoveredServer}. */
-    static ArrayNode probed(Map<HostPort, ProbeResult> probes) {
-        ArrayNode servers = Json.array();
-        probes.forEach((server, probe) -> servers.add(json(probe)
-                .remove(List.of("ageMillis", "sinceMillis"))
-                .put("applying", probe.server().sources().stream().anyMatch(ServerStatus.Source::isApplying))
-                .put("server", server.toString())));
+    static List<DiscoveredServer> probed(Map<HostPort, ProbeResult> probes) {
+        List<DiscoveredServer> servers = new ArrayList<>();
+        probes.forEach((server, probe) -> servers.add(new DiscoveredServer(
+                Finding.of(probe),
+                probe.server().sources().stream().anyMatch(ServerStatus.Source::isApplying),
+                server)));
         return servers;
     }
 
@@ -102,8 +161,8 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
 
     /** For hooks: responds when the nodes have published the named master, or with the reason why not. */
     private CompletableFuture<ApiResponse> reportPromotion(ApiRequest request) {
-        ObjectNode body = Json.body(request.body(), List.of("master", "register", "generation"));
-        HostPort master = Fields.address("master", Json.requiredText(body, "master"));
+        Promotion body = Json.body(request.body(), Promotion.class);
+        HostPort master = body.master();
         // a node that is cut off, or has just started, knows neither which clusters are monitored nor their masters
         if (!node.tryCatchUp()) {
             return CompletableFuture.completedFuture(notAvailable());
@@ -111,7 +170,8 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
         String alias = service.aliasOf(request.path("alias"), master);
         Monitoring monitoring = monitored(alias);
         ClustersApi.checkOwnership(request, service, alias, master);
-        long generation = Fields.generation(body);
+        ReportedPromotion reported =
+                new ReportedPromotion(controller, alias, master, Objects.requireNonNullElse(body.generation(), 0L));
         if (!controller.kinds().contains(monitoring.kind())) {
             throw new HttpProblem(
                     ProblemKind.UNKNOWN_CLUSTER,
@@ -121,10 +181,13 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
         long end =
                 System.nanoTime() + Controller.HOOK_VALIDITY.minus(HOOK_MARGIN).toNanos();
         controller.reportPromotion(alias, master);
-        return Polling.await(end, 50, () -> isSettled(alias, master, generation))
+        return Polling.await(end, 50, () -> reported.isSettled(node.state(), node.cluster(alias)))
                 .thenApplyAsync(published -> published
                         // records the generation, and republishes changed IP addresses
-                        ? writes.write(request, () -> confirm(request, alias, master, generation))
+                        ? writes.write(
+                                        request,
+                                        () -> reported.confirm(
+                                                service, request.caller().nameInHistory()))
                                 .join()
                         : node.log().status().hasQuorum()
                                 ? ProblemKind.NOT_PUBLISHED.response(controller
@@ -135,28 +198,7 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
     }
 
     static ApiResponse notAvailable() {
-        return ProblemKind.NOT_AVAILABLE.response(
-                "this node cannot reach a leader", Json.object().put("outcome", "refused"));
-    }
-
-    /** Never changes the master: the write is rejected if another server was published in the meantime. */
-    private WriteOutcome confirm(ApiRequest request, String alias, HostPort named, long generation) {
-        HostPort master = controller.canonical(alias, named);
-        return service.publish(
-                alias, master, false, master, generation, "", request.caller().nameInHistory());
-    }
-
-    /** Whether the named master is published, or the generation is out of date. */
-    private boolean isSettled(String alias, HostPort master, long generation) {
-        RegisteredCluster cluster = node.cluster(alias);
-        boolean isPublished = cluster.master().address().equals(controller.canonical(alias, master))
-                && !node.state().isBlank(cluster)
-                && controller
-                        .status(alias)
-                        .filter(status ->
-                                status.has(Condition.IDENTITY_CHANGED) || status.has(Condition.MISSING_TRANSACTIONS))
-                        .isEmpty();
-        return isPublished || (generation > 0 && generation < cluster.generation());
+        return ProblemKind.NOT_AVAILABLE.response("this node cannot reach a leader", NotCommitted.REFUSED);
     }
 
     private CompletableFuture<ApiResponse> show(ApiRequest request) {
@@ -166,17 +208,10 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
         // nodes exchange neither variables nor relay log positions, so the details come from this node's probes
         ClusterView own = Divergence.withErrantTransactions(cluster, controller.view(cluster));
         return controller.reportsOfAll(Set.of(alias)).thenApply(reports -> {
-            ObjectNode json = Json.object();
-            json.put("master", cluster.master().address().toString());
-            Headline.Cluster shown = Headline.Cluster.of(cluster, node, controller);
-            new ClusterJson(node, controller).addState(cluster, shown.status(), json);
-            json.set("health", OverviewApi.health(shown).json());
-            json.set("failover", OverviewApi.failover(shown).json());
-            ClusterJson.addOperation(cluster, json);
             Map<String, Map<HostPort, ProbeResult>> byNode = new LinkedHashMap<>();
             reports.forEach((member, report) ->
                     byNode.put(member.id(), report.clusters().getOrDefault(alias, Map.of())));
-            ArrayNode servers = json.putArray("servers");
+            List<Server> servers = new ArrayList<>();
             ClusterView merged = LiveController.merge(cluster, byNode.values());
             Candidates candidates = Candidates.forSwitchover(cluster, merged, System.currentTimeMillis());
             for (HostPort server : monitoring.servers()) {
@@ -184,39 +219,41 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
                         ? ProbeResult.secondAddress(
                                 Objects.requireNonNull(merged.secondAddresses().get(server)), false)
                         : merged.get(server);
-                GtidSet errant = errant(server, cluster, own);
+                GtidSet errant = Divergence.knownErrant(server, cluster, own);
                 ServerStatus status = own.get(server).server();
-                servers.add(describe(server, cluster, candidates, byNode)
-                        .put("dataCentre", monitoring.placement().dataCentres().get(server))
-                        .put("source", Objects.toString(probe.source(), null))
-                        .put("receiving", probe.receiving())
-                        .put("version", status.settings().get("version"))
-                        .put(
-                                "position",
-                                probe.isReachable() ? probe.server().position().toString() : null)
-                        .put("semiSync", semiSync(status))
-                        .put("errantTransactions", Objects.toString(errant, null))
-                        .set(
-                                "health",
-                                health(server, cluster, probe, candidates, errant)
-                                        .json()));
+                servers.add(new Server(
+                        server,
+                        candidates.eligible().contains(server),
+                        candidates.get(server).map(Candidate::blocker).orElse(""),
+                        monitoring.lastReplicas().contains(server),
+                        lagSeconds(server, byNode),
+                        probesOf(server, byNode),
+                        monitoring.placement().dataCentres().get(server),
+                        probe.source(),
+                        probe.receiving(),
+                        status.settings().get("version"),
+                        probe.isReachable() ? probe.server().position().toString() : null,
+                        semiSync(status),
+                        Objects.toString(errant, null),
+                        health(server, cluster, probe, candidates, errant)));
             }
-            return ApiResponse.ok(json);
+            return ApiResponse.ok(topology(cluster, servers));
         });
     }
 
-    /** Null if they cannot be determined, and for the master. */
-    private static @Nullable GtidSet errant(HostPort server, RegisteredCluster cluster, ClusterView view) {
-        ProbeResult probe = view.get(server);
-        if (server.equals(cluster.master().address())
-                || !probe.isReachable()
-                || cluster.monitoring().orElseThrow().kind() != Monitoring.Kind.MYSQL) {
-            return null;
-        }
-        Divergence divergence = Divergence.of(cluster, view);
-        // during a reparent, the new master's last probe can predate the old master's last transactions
-        boolean isKnown = probe.source() != null || (divergence.hasLiveMaster() && !cluster.isReparenting());
-        return isKnown ? divergence.extraOn(server) : null;
+    private Topology topology(RegisteredCluster cluster, List<Server> servers) {
+        Headline.Cluster shown = Headline.Cluster.of(cluster, node, controller);
+        ClusterStatus status = shown.status().orElse(ClusterStatus.INITIAL);
+        return new Topology(
+                cluster.master().address(),
+                shown.isBlank(),
+                ClusterJson.severity(status, shown.isBlank()),
+                new ClusterJson(node, controller)
+                        .monitored(cluster, status, ReadinessJson.of(cluster, status.readiness())),
+                OverviewApi.health(shown),
+                OverviewApi.failover(shown),
+                OperationJson.lastOf(cluster),
+                servers);
     }
 
     /** Null if the variables are unknown. */
@@ -270,45 +307,24 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
         };
     }
 
-    private static ObjectNode describe(
-            HostPort server,
-            RegisteredCluster cluster,
-            Candidates candidates,
-            Map<String, Map<HostPort, ProbeResult>> byNode) {
-        ObjectNode json = Json.object().put("server", server.toString());
-        json.put("eligible", candidates.eligible().contains(server));
-        json.put("blocker", candidates.get(server).map(Candidate::blocker).orElse(""));
-        json.put("known", cluster.monitoring().orElseThrow().lastReplicas().contains(server));
-        Integer lag = byNode.values().stream()
+    private static @Nullable Integer lagSeconds(HostPort server, Map<String, Map<HostPort, ProbeResult>> byNode) {
+        return byNode.values().stream()
                 .flatMap(report -> Stream.ofNullable(report.get(server)))
                 .filter(ProbeResult::isReachable)
                 .min(Comparator.comparingLong(ProbeResult::ageMillis))
                 .map(at -> at.server().lagSeconds())
                 .filter(seconds -> seconds >= 0)
                 .orElse(null);
-        json.put("lagSeconds", lag);
-        ObjectNode seen = json.putObject("probes");
+    }
+
+    private static Map<String, Probe> probesOf(HostPort server, Map<String, Map<HostPort, ProbeResult>> byNode) {
+        Map<String, Probe> seen = new LinkedHashMap<>();
         byNode.forEach((id, report) -> {
             ProbeResult probeResult = report.get(server);
             if (probeResult != null) {
-                seen.set(id, json(probeResult));
+                seen.put(id, new Probe(Finding.of(probeResult), probeResult.ageMillis(), probeResult.sinceMillis()));
             }
         });
-        return json;
-    }
-
-    private static ObjectNode json(ProbeResult probeResult) {
-        return Json.object()
-                .put(
-                        "state",
-                        (probeResult.isDown() ? ProbeResult.State.UNREACHABLE : probeResult.state())
-                                .name()
-                                .toLowerCase(Locale.ROOT))
-                .put("writable", probeResult.writable())
-                .put("source", Objects.toString(probeResult.source(), null))
-                .put("receiving", probeResult.receiving())
-                .put("ageMillis", probeResult.ageMillis())
-                .put("sinceMillis", probeResult.sinceMillis())
-                .put("note", probeResult.note());
+        return seen;
     }
 }

@@ -1,6 +1,5 @@
 package io.heliograph.daemon.http.write;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.delivery.Delivery;
@@ -110,17 +109,16 @@ public record LocalNode(
         }
     }
 
-    /** Adds the maximum staleness of the state: a node without a quorum may have missed later changes. */
-    public ObjectNode addAge(ObjectNode json) {
+    /** The maximum staleness of the state: a node without a quorum may have missed changes after {@code asOf}. */
+    public record Age(boolean quorum, Instant asOf) {}
+
+    public Age age() {
         RaftStatus status = log.status();
-        return json.put("quorum", status.hasQuorum()).put("asOf", asOf(status));
+        return new Age(status.hasQuorum(), asOf(status));
     }
 
     /** Time of the node's last contact with a majority; its state includes at least what was committed before. */
-    public static String asOf(RaftStatus status) {
-        return Instant.now()
-                .minus(status.lastContact())
-                .truncatedTo(ChronoUnit.MILLIS)
-                .toString();
+    public static Instant asOf(RaftStatus status) {
+        return Instant.now().minus(status.lastContact()).truncatedTo(ChronoUnit.MILLIS);
     }
 }

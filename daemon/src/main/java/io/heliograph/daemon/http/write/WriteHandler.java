@@ -1,7 +1,7 @@
 package io.heliograph.daemon.http.write;
 
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.databind.node.TextNode;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.daemon.auth.Caller;
@@ -9,9 +9,10 @@ import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
-import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.http.server.LazyList;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.write.WaitOptions.Level;
+import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteOutcome.Committed;
 import io.heliograph.daemon.masters.WriteOutcome.Refused;
@@ -23,6 +24,8 @@ import io.heliograph.raft.CommitOutcome;
 import io.heliograph.raft.GroupMember;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -31,6 +34,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles writes: commits the write, then waits for its delivery if the client requested that, and renders the response
@@ -57,6 +61,18 @@ public final class WriteHandler {
      * @param heads head key to revision
      */
     private record Delivered(Map<String, Long> heads, long timeoutMillis) {}
+
+    @ResponseSchema("Written")
+    record Written(
+            long revision,
+            String outcome,
+            boolean changed,
+            LazyList<Entry> entries,
+            @JsonInclude(Include.NON_NULL) @Nullable LazyList<String> deleted,
+            @JsonInclude(Include.NON_EMPTY) List<String> warnings,
+            @JsonInclude(Include.NON_EMPTY) List<String> serverChanges,
+            Map<String, Map<String, Boolean>> delivered,
+            @JsonInclude(Include.NON_NULL) @Nullable List<String> unreachable) {}
 
     private final Semaphore permits = new Semaphore(MAX_WAITS);
     private final Set<DeliveryWait> waits = ConcurrentHashMap.newKeySet();
@@ -144,7 +160,7 @@ public final class WriteHandler {
         if (!permits.tryAcquire()) {
             return CompletableFuture.completedFuture(ProblemKind.NOT_AVAILABLE.response(
                     MAX_WAITS + " writes are waiting for their delivery already; try again, or with wait=committed",
-                    Json.object().put("outcome", "refused")));
+                    NotCommitted.REFUSED));
         }
         CompletableFuture<ApiResponse> response;
         try {
@@ -169,11 +185,8 @@ public final class WriteHandler {
         }
         return wait.start()
                 .whenComplete((reached, failure) -> waits.remove(wait))
-                .thenApply(reached -> {
-                    ObjectNode body = json(committed, wait.known());
-                    body.set("unreachable", Json.array(wait.unreachable()));
-                    return ApiResponse.json(reached ? 200 : 202, body);
-                });
+                .thenApply(reached ->
+                        ApiResponse.json(reached ? 200 : 202, written(committed, wait.known(), wait.unreachable())));
     }
 
     /** Ends every wait with 202; later writes do not wait. */
@@ -187,60 +200,50 @@ public final class WriteHandler {
         if (!(outcome instanceof Committed committed)) {
             return problem(outcome);
         }
-        return ApiResponse.ok(json(committed, Map.of()));
+        return ApiResponse.ok(written(committed, Map.of(), null));
     }
 
     /**
      * Lists every member, without stores if nothing is known of it.
      *
      * @param known what members reported during a wait
+     * @param unreachable null without a wait
      */
-    private ObjectNode json(Committed committed, Map<String, Map<String, Boolean>> known) {
-        ObjectNode body = Json.object()
-                .put("revision", committed.revision().value())
-                .put("outcome", "committed")
-                .put("changed", committed.changed());
-        body.set("entries", Json.list(committed.entries(), WriteHandler::entry));
-        if (!committed.deleted().isEmpty()) {
-            body.set("deleted", Json.list(committed.deleted(), TextNode::valueOf));
-        }
-        if (!committed.warnings().isEmpty()) {
-            body.set("warnings", Json.array(committed.warnings()));
-        }
-        if (!committed.serverChanges().isEmpty()) {
-            body.set("serverChanges", Json.array(committed.serverChanges()));
-        }
-        ObjectNode nodes = body.putObject("delivered");
-        node.log().members().forEach(member -> nodes.putObject(member.id()));
-        putStores(nodes, node.id(), node.delivery().delivered(committed.heads()));
-        known.forEach((id, stores) -> putStores(nodes, id, stores));
-        return body;
-    }
-
-    private static void putStores(ObjectNode nodes, String id, Map<String, Boolean> stores) {
-        ObjectNode json = nodes.putObject(id);
-        stores.forEach(json::put);
-    }
-
-    public static ObjectNode entry(Entry entry) {
-        return Json.object().put("key", entry.key()).put("value", entry.value());
+    private Written written(
+            Committed committed, Map<String, Map<String, Boolean>> known, @Nullable List<String> unreachable) {
+        Map<String, Map<String, Boolean>> stores = new LinkedHashMap<>();
+        node.log().members().forEach(member -> stores.put(member.id(), Map.of()));
+        stores.put(node.id(), node.delivery().delivered(committed.heads()));
+        stores.putAll(known);
+        return new Written(
+                committed.revision().value(),
+                "committed",
+                committed.changed(),
+                LazyList.of(committed.entries()),
+                committed.deleted().isEmpty() ? null : LazyList.of(committed.deleted()),
+                committed.warnings(),
+                committed.serverChanges(),
+                stores,
+                unreachable);
     }
 
     /** Renders an outcome other than {@link Committed}. */
     public static ApiResponse problem(WriteOutcome outcome) {
         if (outcome instanceof Unknown unknown) {
             return ProblemKind.OUTCOME_UNKNOWN.response(
-                    unknown.message() + "; the write may have been applied",
-                    Json.object().put("outcome", "unknown"));
+                    unknown.message() + "; the write may have been applied", NotCommitted.UNKNOWN);
         }
-        ObjectNode more = Json.object().put("outcome", "refused");
+        if (outcome instanceof WriteOutcome.Invalid invalid) {
+            return ProblemKind.BAD_REQUEST.response(invalid.message());
+        }
         if (!(outcome instanceof Refused refused)) {
-            return ProblemKind.NOT_AVAILABLE.response(((Unavailable) outcome).message(), more);
+            return ProblemKind.NOT_AVAILABLE.response(((Unavailable) outcome).message(), NotCommitted.REFUSED);
         }
-        if (refused.actual() != null) {
-            more.put("actual", refused.actual().toString());
-        }
-        return kind(refused).response(refused.message(), more);
+        return kind(refused)
+                .response(
+                        refused.message(),
+                        new NotCommitted("refused", refused.actual()),
+                        new ProblemKind.Causes(refused.problems()));
     }
 
     private static ProblemKind kind(Refused refused) {

@@ -512,7 +512,7 @@ paths:
       x-role: admin
       requestBody:
         required: true
-        content: { application/json: { schema: { type: object, properties: { kind: *kind, servers: { type: array, items: { $ref: "#/components/schemas/HostPort" } }, monitored: { type: array, description: "Servers that are monitored already: they are listed, but their replication is not followed.", items: { $ref: "#/components/schemas/HostPort" } }, allowed: { type: array, description: "The nodes log in there, too, if these servers name them.", items: { $ref: "#/components/schemas/HostPort" } }, alias: { type: string, description: "The cluster, which can have a login of its own." } }, required: [servers], additionalProperties: false } } }
+        content: { application/json: { schema: { type: object, properties: { kind: *kind, servers: { type: array, items: { $ref: "#/components/schemas/HostPort" } }, monitored: { type: array, description: "Servers that are monitored already: they are listed, but their replication is not followed.", items: { $ref: "#/components/schemas/HostPort" } }, allowed: { type: array, description: "The nodes log in there, too, if these servers name them.", items: { $ref: "#/components/schemas/HostPort" } }, alias: { type: string, description: "The cluster, which can have a login of its own." } }, additionalProperties: false } } }
       responses:
         "200": { description: "The servers, and warnings about replicas that were not found.", content: { application/json: { schema: { type: object, properties: { servers: { type: array, items: { $ref: "#/components/schemas/DiscoveredServer" } }, notProbed: { type: array, description: "Names that these servers use for others.", items: { $ref: "#/components/schemas/HostPort" } }, warnings: { type: array, items: { type: string } } }, required: [servers, notProbed, warnings], additionalProperties: false } } } }
         default: { $ref: "#/components/responses/Problem" }
@@ -776,9 +776,8 @@ paths:
       operationId: streamEvents
       summary: Live changes of this node (server-sent events)
       description: >-
-        The first event, hello, is the response of GET /v1/node. The others are leader {leader, term, hasQuorum}; master
-        {cluster, from, to, and if known reason, by, revision, time}; store, an entry of stores in GET /v1/node, or {name,
-        state: removed}; drift {store, drifted}. A client that reads too slowly is disconnected, and should reconnect. At most
+        The first event, hello, is the response of GET /v1/node. The others are leader (the schema LeaderEvent), master (MasterEvent),
+        store (Store or RemovedStore) and drift (DriftEvent). A client that reads too slowly is disconnected, and should reconnect. At most
         200 streams at a time.
       x-role: read
       responses:
@@ -1094,12 +1093,12 @@ components:
             semiSyncPlugins: { type: array, items: { type: string } }
             clonePlugin: { type: boolean }
             flushCommits: { const: false }
-            writableReplicaId: { type: "null" }
+            writableReplicaId: { description: Always null., type: [string, "null"] }
             gaps: { type: array, items: { type: string } }
             hasSuperReadOnly: { description: Whether the servers have that variable., type: boolean }
-          required: [accounts, semiSyncPlugins, clonePlugin, gaps, hasSuperReadOnly]
+          required: [accounts, semiSyncPlugins, clonePlugin, flushCommits, writableReplicaId, gaps, hasSuperReadOnly]
           additionalProperties: false
-      required: [alias, master, ok, checks, servers, newServer]
+      required: [alias, master, masterUnknown, ok, checks, servers, newServer]
       additionalProperties: false
     Verdict:
       type: object
@@ -1425,6 +1424,35 @@ components:
           additionalProperties: false
       required: [cluster, kind, from, to, reason, by, revision, time, delivered, unreachable, outageMillis, outageIsLowerBound, dataLoss, measuredLoss, timeline]
       additionalProperties: false
+    LeaderEvent:
+      type: object
+      properties: { leader: { type: [string, "null"] }, term: { type: integer }, hasQuorum: { type: boolean } }
+      required: [leader, term, hasQuorum]
+      additionalProperties: false
+    MasterEvent:
+      description: The optional fields are those of MasterChange. They are present if the history has the change.
+      type: object
+      properties:
+        cluster: { type: string }
+        from: { description: Null for a new cluster., type: [string, "null"] }
+        to: { description: Null for a removed cluster., type: [string, "null"] }
+        kind: { enum: [published, detected, switchover, failover] }
+        reason: { type: string }
+        by: { type: string }
+        revision: { $ref: "#/components/schemas/Revision" }
+        time: { type: string, format: date-time }
+      required: [cluster, from, to]
+      additionalProperties: false
+    DriftEvent:
+      type: object
+      properties: { store: { type: string }, drifted: { type: integer } }
+      required: [store, drifted]
+      additionalProperties: false
+    RemovedStore:
+      type: object
+      properties: { name: { type: string }, state: { const: removed } }
+      required: [name, state]
+      additionalProperties: false
     Member:
       type: object
       properties: { id: { type: string }, raft: { $ref: "#/components/schemas/HostPort" }, http: { type: string }, voting: { type: boolean } }
@@ -1473,11 +1501,12 @@ components:
             properties: { epoch: { type: integer }, fenced: { type: boolean }, owner: { description: Empty for none., type: string }, problem: { description: Empty for none., type: string } }
             required: [epoch, fenced, owner, problem]
             additionalProperties: false
+        problem: { description: "Instead of stores, if everywhere is true and this node has not read its own stores in time.", type: string }
         elsewhere:
           description: For each other member, its stores in the same format, or the problem that prevented reading them.
           type: object
           additionalProperties: { type: object, properties: { stores: *storeEpochs, problem: { type: string } }, additionalProperties: false }
-      required: [group, epoch, stores]
+      required: [group, epoch]
       additionalProperties: false
     OldMaster:
       type: object

@@ -14,7 +14,9 @@ import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.net.HostPort;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -83,5 +85,20 @@ class LongListsTest {
         assertThatIllegalStateException()
                 .isThrownBy(() -> Json.object().putArray("nested").add("x").addAll(full));
         assertThatIllegalArgumentException().isThrownBy(() -> ApiResponse.text(200, "x".repeat(2 << 20)));
+    }
+
+    @Test
+    void when_a_record_has_a_long_list_then_only_a_lazy_one_is_accepted() {
+        record Body(Object numbers) {}
+        List<Integer> numbers = Collections.nCopies(100_000, 1);
+        assertThatIllegalStateException().isThrownBy(() -> ApiResponse.ok(new Body(numbers)));
+
+        AtomicInteger created = new AtomicInteger();
+        Iterator<byte[]> view =
+                BodyParts.of(ApiResponse.ok(new Body(numbers.stream().map(created::addAndGet))));
+        view.next();
+        assertThat(created).hasValueBetween(1, 10_000);
+        Iterator<byte[]> copy = BodyParts.of(ApiResponse.ok(new Body(LazyList.of(numbers))));
+        assertThat(BodyParts.heldBytes(copy)).isGreaterThan(BodyParts.heldBytes(view) + numbers.size());
     }
 }

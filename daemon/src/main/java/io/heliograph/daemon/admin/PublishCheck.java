@@ -1,17 +1,18 @@
-package io.heliograph.daemon.http.v1;
+package io.heliograph.daemon.admin;
 
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.LiveController;
-import io.heliograph.daemon.http.server.HttpProblem;
-import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.masters.Decision;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
+import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * Keeps {@code publish} from sending applications to a read-only or dead server. Every node probes the server on a new
@@ -37,7 +40,7 @@ public final class PublishCheck {
      * @param master the address to publish; for a monitored server, the listed one, since any other name would count as
      *     unmonitored
      */
-    record Approval(HostPort master, List<String> warnings) {}
+    public record Approval(HostPort master, List<String> warnings) {}
 
     private enum Finding {
         WRITABLE,
@@ -47,17 +50,25 @@ public final class PublishCheck {
         UNKNOWN
     }
 
-    private final LocalNode node;
+    private final Supplier<ReplicatedState> state;
+    private final BooleanSupplier caughtUp;
     private final LiveController controller;
     private final WriteService service;
     private final GroupQuery<Target, Finding> query;
 
-    public PublishCheck(LocalNode node, LiveController controller, WriteService service) {
-        this.node = node;
+    /** @param caughtUp whether this node has caught up with a leader since it started */
+    public PublishCheck(
+            ReplicatedLog log,
+            Supplier<ReplicatedState> state,
+            BooleanSupplier caughtUp,
+            LiveController controller,
+            WriteService service) {
+        this.state = state;
+        this.caughtUp = caughtUp;
         this.controller = controller;
         this.service = service;
-        this.query = new GroupQuery<>(
-                node.log(), "probe", new GroupQuery.Type<>() {}, new GroupQuery.Type<>() {}, this::probe);
+        this.query =
+                new GroupQuery<>(log, "probe", new GroupQuery.Type<>() {}, new GroupQuery.Type<>() {}, this::probe);
     }
 
     /**
@@ -67,33 +78,31 @@ public final class PublishCheck {
      * @param given the cluster's alias, or its master's address
      * @return the failure if no leader responds
      */
-    Optional<WriteOutcome> catchUpFor(String given, HostPort master) {
+    public Optional<WriteOutcome> catchUpFor(String given, HostPort master) {
         boolean isUnlisted = monitoring(given)
                 .filter(each -> !each.servers().contains(master))
                 .isPresent();
-        return isUnlisted || given.contains(":") || !node.caughtUp().getAsBoolean()
-                ? service.catchUp()
-                : Optional.empty();
+        return isUnlisted || given.contains(":") || !caughtUp.getAsBoolean() ? service.catchUp() : Optional.empty();
     }
 
     /**
      * Blocks for a few seconds at most. A server that is not monitored is not probed: the nodes log in only where an
      * administrator has named the server.
-     * @throws HttpProblem 409 if the server is read-only, out of service or a replaced master, if a majority of the
+     * @return a conflict if the server is read-only, out of service or a replaced master, if a majority of the
      *     voters cannot reach it, or if it is not monitored while the published master accepts writes (any monitored
      *     server, if that master is not monitored either)
      */
-    Approval check(String alias, HostPort master) {
+    public Decision<Approval> check(String alias, HostPort master) {
         HostPort server = monitoring(alias)
                 .flatMap(monitoring -> service.findServer(master, monitoring.servers()))
                 .orElse(null);
-        RegisteredCluster cluster = node.state()
+        RegisteredCluster cluster = state.get()
                 .clusters()
                 .get(alias)
                 .filter(each -> each.monitoring().isPresent())
                 .orElse(null);
         if (cluster == null) {
-            return new Approval(master, List.of());
+            return Decision.of(new Approval(master, List.of()));
         }
         if (server == null) {
             HostPort current = cluster.master().address();
@@ -102,27 +111,27 @@ public final class PublishCheck {
                     ? Optional.empty()
                     : findWritable(alias, listed.contains(current) ? List.of(current) : listed);
             if (writable.isPresent()) {
-                throw HttpProblem.conflict(master + " is not a monitored server of " + alias + ", whose master "
+                return Decision.conflict(master + " is not a monitored server of " + alias + ", whose master "
                         + writable.get() + " accepts writes; check the address; to publish it anyway, add --force");
             }
-            return new Approval(
+            return Decision.of(new Approval(
                     master,
                     List.of(master + " is not a monitored server of " + alias
-                            + ", and was published without a probe; if it is mistyped, publish the right one"));
+                            + ", and was published without a probe; if it is mistyped, publish the right one")));
         }
         if (cluster.roles().isOutOfService(server)) {
-            throw HttpProblem.conflict(master + " cannot be published: it "
+            return Decision.conflict(master + " cannot be published: it "
                     + RebuildText.outOfService(cluster.roles(), server) + "; see heliograph cluster show " + alias);
         }
         if (cluster.roles().of(server).isReplaced()) {
-            throw HttpProblem.conflict(
+            return Decision.conflict(
                     master
                             + " was replaced as the master, and may lack writes that were acknowledged since; to end its fencing and publish it anyway, add --force");
         }
         Map<GroupMember, Optional<Finding>> findings =
                 probeOnAllNodes(alias, server).join();
         if (findings.containsValue(Optional.of(Finding.READ_ONLY))) {
-            throw HttpProblem.conflict(
+            return Decision.conflict(
                     master + " is read-only; to promote it, run heliograph switchover " + alias + " --candidate "
                             + server
                             + " (failover if the master is dead). --force publishes it until the nodes detect a writable master");
@@ -134,10 +143,10 @@ public final class PublishCheck {
                 .map(GroupMember::id)
                 .toList();
         if (cutOff.size() > voters.size() / 2) {
-            throw HttpProblem.conflict(master + " is unreachable from " + String.join(", ", cutOff)
+            return Decision.conflict(master + " is unreachable from " + String.join(", ", cutOff)
                     + "; see heliograph cluster show " + alias + "; to publish it anyway, add --force");
         }
-        return new Approval(server, List.of());
+        return Decision.of(new Approval(server, List.of()));
     }
 
     private Optional<HostPort> findWritable(String alias, List<HostPort> servers) {
@@ -153,7 +162,7 @@ public final class PublishCheck {
     }
 
     private Optional<Monitoring> monitoring(String alias) {
-        return node.state().clusters().get(alias).flatMap(RegisteredCluster::monitoring);
+        return state.get().clusters().get(alias).flatMap(RegisteredCluster::monitoring);
     }
 
     private CompletableFuture<Finding> probe(Target target) {

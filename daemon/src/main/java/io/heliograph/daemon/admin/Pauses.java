@@ -1,0 +1,74 @@
+package io.heliograph.daemon.admin;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.config.Durations;
+import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.TimelineText;
+import io.heliograph.daemon.masters.WriteOutcome;
+import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/** The rules for a request to pause automatic failover, or to begin a maintenance. */
+public final class Pauses {
+
+    private static final Duration SHORTEST = Duration.ofMinutes(1);
+
+    /** Every pause expires, also orchestrator's unlimited {@code disable-global-recoveries}. */
+    public static final Duration LONGEST = Duration.ofDays(30);
+
+    private Pauses() {}
+
+    /**
+     * Parses the length of a pause or a maintenance.
+     *
+     * @throws IllegalArgumentException with a message that continues the name of the field
+     */
+    public static Duration parseDuration(String text) {
+        return Durations.parse(text)
+                .filter(time -> time.compareTo(SHORTEST) >= 0 && time.compareTo(LONGEST) <= 0)
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "should be a time from 1m to 30d, such as 2h, not '" + text + "'"));
+    }
+
+    /** Commits the pause, and warns of each reparent that a pause has come too late for. */
+    public static WriteOutcome commit(WriteService service, Supplier<ReplicatedState> state, Command.Pause pause) {
+        WriteOutcome outcome = service.append(pause);
+        if (!(outcome instanceof WriteOutcome.Committed done)
+                || pause.server() != null
+                || pause.until() <= pause.decidedAt()) {
+            return outcome;
+        }
+        return done.with(state.get().clusters().monitored().stream()
+                .filter(cluster -> cluster.isChangingMaster()
+                        && (pause.alias().isEmpty() || pause.alias().equals(cluster.alias())))
+                .flatMap(cluster -> Stream.ofNullable(cluster.reparentOrNull())
+                        .filter(reparent -> reparent.has(Reparent.Fact.UNDER_WAY))
+                        .map(reparent ->
+                                ConditionText.reparentContinues(TimelineText.operation(reparent), cluster.alias())))
+                .toList());
+    }
+
+    /** Whether the leader has yet to take this server, which is in maintenance, out of the semi-sync set. */
+    public static boolean awaitsExclusion(RegisteredCluster cluster, HostPort server) {
+        long now = System.currentTimeMillis();
+        SemiSync semiSync = cluster.semiSync();
+        List<HostPort> replicas = semiSync.servers().stream()
+                .filter(each -> !each.equals(cluster.master().address()))
+                .toList();
+        return cluster.policy().isAutomatic()
+                && replicas.contains(server)
+                && cluster.isInMaintenance(server, now)
+                && replicas.stream()
+                                .filter(each -> !cluster.isInMaintenance(each, now))
+                                .count()
+                        >= semiSync.requiredAcks();
+    }
+}

@@ -1,0 +1,38 @@
+package io.heliograph.daemon.http.v1;
+
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.heliograph.command.Reparent;
+import io.heliograph.command.ServerState;
+import io.heliograph.daemon.ha.explain.TimelineText;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The schema {@code Operation}. */
+record OperationJson(
+        long id,
+        String kind,
+        HostPort from,
+        HostPort to,
+        Reparent.Phase phase,
+        String reason,
+        List<HostPort> errantServers,
+        @JsonUnwrapped TimelineJson steps) {
+
+    /** The running or last switchover or failover; null for none. */
+    static @Nullable OperationJson lastOf(RegisteredCluster cluster) {
+        Reparent last = cluster.reparentOrNull();
+        return last == null
+                ? null
+                : new OperationJson(
+                        last.id(),
+                        TimelineText.operation(last),
+                        last.from(),
+                        last.to(),
+                        last.phase(),
+                        last.reason(),
+                        cluster.roles().all(ServerState::isDiverged),
+                        TimelineJson.of(last.timeline()));
+    }
+}

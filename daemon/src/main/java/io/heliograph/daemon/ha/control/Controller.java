@@ -483,7 +483,7 @@ public final class Controller {
             catchUp(of.alias());
             DryRun dryRun = StateMachine.dryRun(context.state(), of.alias(), of.command());
             return ask(of.alias(), controller -> controller.forecasts().forecast(dryRun))
-                    .orElseGet(() -> new Forecast(dryRun, null, Forecast.Reaction.NONE, List.of()));
+                    .orElseGet(() -> new Forecast(dryRun, null, Forecast.Reaction.NONE, List.of(), false, null));
         } else if (query instanceof Query.Probes last) {
             catchUp(last.alias());
             return probes.report(last.alias());

@@ -9,6 +9,7 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Forecast;
 import io.heliograph.daemon.ha.model.Forecast.Reaction;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.plan.Holds;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.reparent.Assessment;
@@ -73,12 +74,14 @@ final class Forecasts {
             List<Blocker> holds = holds(state);
             Reaction reaction = Reaction.NONE;
             if (observer.dueFailover(state, cluster, view).isPresent()) {
-                reaction = isReachable
-                                && observer.assess(state, cluster, view)
-                                        .planOfRestart()
-                                        .resumesMaster()
-                        ? Reaction.REPROMOTION
-                        : Reaction.FAILOVER;
+                if (isReachable) {
+                    boolean resumes = observer.assess(state, cluster, view)
+                            .planOfRestart()
+                            .resumesMaster();
+                    reaction = resumes ? Reaction.REPROMOTION : Reaction.REPLACEMENT;
+                } else {
+                    reaction = Reaction.FAILOVER;
+                }
             } else if (cluster.policy().isAutomatic() && !isReachable && readiness instanceof Readiness.Ready) {
                 reaction = Reaction.FAILOVER_AFTER_DELAY;
             } else if (cluster.isDemoting()
@@ -86,7 +89,13 @@ final class Forecasts {
                     && !holds(dryRun.before()).isEmpty()) {
                 reaction = Reaction.CONTINUE_FAILOVER;
             }
-            return new Forecast(dryRun, readiness, reaction, holds);
+            return new Forecast(
+                    dryRun,
+                    readiness,
+                    reaction,
+                    holds,
+                    isReachable,
+                    FailoverPlan.blockerOfPromoting(cluster, view).orElse(null));
         });
     }
 

@@ -51,13 +51,13 @@ public record DryRunText(long now) {
         if (command instanceof Command.AbortRebuild abort) {
             effects.add(describeAbortOfRebuild(before.roles(), after.roles(), abort.server()));
         } else if (command instanceof Command.AbortReparent) {
-            effects.add(describeAbort(before, after, run.after().isBlank(after)));
+            effects.add(describeAbort(before, after, forecast));
             describeReaction(forecast, "").ifPresent(effects::add);
-            effects.addAll(describeRemainingBlockers(run, before, after));
+            effects.addAll(describeRemainingBlockers(forecast, before, after));
         } else {
             effects.addAll(describeRestrictions(before, after));
             describeReactionOrReparent(forecast, before, "").ifPresent(effects::add);
-            effects.addAll(describeRemainingBlockers(run, before, after));
+            effects.addAll(describeRemainingBlockers(forecast, before, after));
             effects.addAll(describeReadiness(after, forecast.readiness()));
         }
         return effects;
@@ -132,7 +132,7 @@ public record DryRunText(long now) {
         }
     }
 
-    private static Effect describeAbort(RegisteredCluster before, RegisteredCluster after, boolean isBlank) {
+    private static Effect describeAbort(RegisteredCluster before, RegisteredCluster after, Forecast forecast) {
         Reparent reparent = before.reparentOrNull();
         if (reparent == null || !before.isReparenting()) {
             return new Effect(null, "No switchover or failover is running; nothing would change");
@@ -140,18 +140,34 @@ public record DryRunText(long now) {
         HostPort master = after.master().address();
         String operation = "The " + TimelineText.operation(reparent);
         if (after.isReparenting()) {
-            return new Effect(null, operation + " would be rolled back, and " + master + " made writable again");
+            return describeRollback(master, forecast);
         } else if (before.isChangingMaster()) {
             return new Effect(
                     Severity.CRITICAL,
                     operation
                             + " would end before it has made a master writable. The servers would stay as they are. "
-                            + (isBlank ? "The keys would stay empty" : master + " would stay published"));
+                            + (forecast.dryRun().after().isBlank(after)
+                                    ? "The keys would stay empty"
+                                    : master + " would stay published"));
         }
         return new Effect(
                 Severity.WARNING,
                 operation + " would end; " + master
                         + " would remain the master. Servers that do not replicate from it yet would not be repointed");
+    }
+
+    private static Effect describeRollback(HostPort master, Forecast forecast) {
+        String rollback = "The switchover would be rolled back";
+        Blocker blocker = forecast.blockerOfPromoting();
+        if (blocker != null) {
+            return new Effect(
+                    Severity.CRITICAL, rollback + ", but the master would stay read-only: " + blocker.message());
+        }
+        return forecast.isMasterReachable()
+                ? new Effect(null, rollback + ", and " + master + " made writable again")
+                : new Effect(
+                        Severity.CRITICAL,
+                        rollback + ", but writes may not resume: this node does not reach " + master);
     }
 
     private static Effect describeAbortOfRebuild(RoleState before, RoleState after, HostPort server) {
@@ -196,7 +212,9 @@ public record DryRunText(long now) {
     }
 
     /** The pauses and the cooldown that {@link #describeRestrictions} has not mentioned. */
-    private List<Effect> describeRemainingBlockers(DryRun run, RegisteredCluster before, RegisteredCluster after) {
+    private List<Effect> describeRemainingBlockers(
+            Forecast forecast, RegisteredCluster before, RegisteredCluster after) {
+        DryRun run = forecast.dryRun();
         List<Effect> effects = new ArrayList<>();
         long ownPause = after.restrictions().pausedUntil(null);
         if (isInEffect(run.after().pausedUntil())) {
@@ -207,8 +225,16 @@ public record DryRunText(long now) {
             effects.add(blocked(after.alias() + " is paused " + Blocker.until(ownPause)));
         }
         if (isInEffect(after.restrictions().cooldownUntil())) {
-            effects.add(blocked(
-                    "the cooldown lasts " + Blocker.until(after.restrictions().cooldownUntil())));
+            String until = Blocker.until(after.restrictions().cooldownUntil());
+            boolean hasRestarted = forecast.reaction() == Forecast.Reaction.REPROMOTION
+                    || forecast.reaction() == Forecast.Reaction.REPLACEMENT;
+            effects.add(
+                    hasRestarted
+                            ? new Effect(
+                                    Severity.WARNING,
+                                    "The cooldown would last " + until
+                                            + ", but only a pause keeps the leader from acting on a restarted master")
+                            : blocked("the cooldown lasts " + until));
         }
         return effects;
     }
@@ -220,6 +246,7 @@ public record DryRunText(long now) {
                     case FAILOVER -> "The master is dead, so this would trigger an automatic failover at once";
                     case FAILOVER_AFTER_DELAY -> "The master is unreachable, so an automatic failover can follow at any moment";
                     case REPROMOTION -> "The master is read-only after a restart, and would be made writable again at once";
+                    case REPLACEMENT -> "The master has restarted and may have lost commits, so a failover would begin at once";
                     case CONTINUE_FAILOVER -> "The running failover would no longer wait, and would replace the master";
                     case NONE -> forecast.holds().isEmpty()
                             ? ""

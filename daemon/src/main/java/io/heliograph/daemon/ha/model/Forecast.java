@@ -10,8 +10,16 @@ import org.jspecify.annotations.Nullable;
  * @param readiness after the command; null for PostgreSQL, on a node without a login, and until every server has been
  *     probed
  * @param holds the maintenance or cooldown that a running automatic failover would wait for
+ * @param isMasterReachable false also if this node has not probed the published master
+ * @param blockerOfPromoting why a running reparent would not make that master writable; null for no reason
  */
-public record Forecast(DryRun dryRun, @Nullable Readiness readiness, Reaction reaction, List<Blocker> holds) {
+public record Forecast(
+        DryRun dryRun,
+        @Nullable Readiness readiness,
+        Reaction reaction,
+        List<Blocker> holds,
+        boolean isMasterReachable,
+        @Nullable Blocker blockerOfPromoting) {
 
     /** What the leader would do after the command. */
     public enum Reaction {
@@ -22,6 +30,8 @@ public record Forecast(DryRun dryRun, @Nullable Readiness readiness, Reaction re
         FAILOVER_AFTER_DELAY,
         /** Make the master, which has restarted read-only, writable again. */
         REPROMOTION,
+        /** Begin to replace the master, which has restarted and may have lost commits. */
+        REPLACEMENT,
         /** Continue an automatic failover that has been waiting for a maintenance or the cooldown. */
         CONTINUE_FAILOVER
     }

@@ -340,6 +340,17 @@ public final class FailoverPlan {
                         : Optional.empty());
     }
 
+    /**
+     * Why a reparent must not make the published master writable. It may have accepted writes between two probes, and
+     * then crashed and lost them. Without automatic failover, the log does not show its restart, so only a replica that
+     * has them is evidence.
+     */
+    public static Optional<Blocker> blockerOfPromoting(RegisteredCluster cluster, ClusterView view) {
+        return blockerOfResuming(cluster, view)
+                .filter(blocker -> cluster.policy().isAutomatic()
+                        || !cluster.master().address().equals(blocker.server()));
+    }
+
     /** The master resumes because the log calls it durable. Its new process can still cast doubt on that. */
     private Loss lossOfResuming() {
         ServerStatus status = at(master).server();

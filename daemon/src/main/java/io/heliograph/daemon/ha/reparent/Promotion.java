@@ -79,13 +79,8 @@ final class Promotion {
                 .toList();
     }
 
-    /**
-     * The new master may have accepted writes between two probes, and then crashed and lost them. Without automatic
-     * failover, the log does not show its restart, so only a replica that has them is evidence.
-     */
     private List<Action> checkForLostTransactions() {
-        return FailoverPlan.blockerOfResuming(cluster, round.view()).stream()
-                .filter(blocker -> cluster.policy().isAutomatic() || !master.equals(blocker.server()))
+        return FailoverPlan.blockerOfPromoting(cluster, round.view()).stream()
                 .<Action>map(blocker -> new Action.Wait(new Blocker(
                         Blocker.Kind.WAITING,
                         master,

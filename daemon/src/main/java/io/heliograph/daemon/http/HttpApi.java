@@ -124,6 +124,7 @@ public final class HttpApi {
             events.close();
         };
         server.serve(router, endWaits, metrics::requestCompleted);
+        server.threads().execute(ClustersApi::prepare);
         return status;
     }
 }

@@ -20,6 +20,7 @@ import com.fasterxml.jackson.databind.node.POJONode;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.fasterxml.jackson.databind.util.TokenBuffer;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.json.JsonField;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -200,6 +201,16 @@ public final class Json {
             }
             throw new UncheckedIOException(e);
         }
+    }
+
+    /**
+     * Inspects the records of a request and of its response now. Their first use would otherwise take tens of
+     * milliseconds.
+     */
+    public static void prepare(Class<? extends Record> request, Class<? extends Record> response) {
+        JsonField.of(request);
+        MAPPER.readerFor(request);
+        MAPPER.writerFor(response);
     }
 
     /** Whether the text is a JSON object with this field; false if it is not JSON. */

@@ -66,6 +66,11 @@ public record ClustersApi(
                 .addAsync("POST", "/v1/submit", request -> writes.write(request, service::submitAll));
     }
 
+    /** Speeds up the first publish, which may be part of an outage. */
+    public static void prepare() {
+        Json.prepare(Publish.class, WriteHandler.Written.class);
+    }
+
     private ApiResponse list(ApiRequest request) {
         Stream<WaitingCluster> waiting =
                 request.query("waiting").orElse("false").equals("true")

@@ -63,7 +63,7 @@ public final class WriteHandler {
     private record Delivered(Map<String, Long> heads, long timeoutMillis) {}
 
     @ResponseSchema("Written")
-    record Written(
+    public record Written(
             long revision,
             String outcome,
             boolean changed,

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Inspections {
 
-    private static final Duration EVENTS_INTERVAL = Duration.ofMinutes(1);
+    private static final int PROBES_PER_EVENTS_READ = 60;
 
     /** An older list of disabled events is not trusted; the stall timeout is added. */
     private static final Duration EVENTS_TTL = Duration.ofMinutes(5);
@@ -207,7 +207,7 @@ final class Inspections {
         if (cluster.policy().isAutomatic()
                 && !cluster.isReparenting()
                 && !cluster.roles().master().mustEnableEvents()
-                && (last == null || context.moment().isAfter(last.plus(EVENTS_INTERVAL)))) {
+                && (last == null || context.moment().isAfter(last.plus(timeFor(PROBES_PER_EVENTS_READ))))) {
             current.eventsQueried = context.moment();
             context.call(new Call.ReadDisabledEvents(current.master), result -> result.value()
                     .result()
@@ -273,7 +273,7 @@ final class Inspections {
                 && status.isReplicating()
                 && context.hasCome(nextEventsRead.get(server))
                 && status.flavor().canBypassReadOnly()) {
-            nextEventsRead.put(server, context.moment().plus(EVENTS_INTERVAL));
+            nextEventsRead.put(server, context.moment().plus(timeFor(PROBES_PER_EVENTS_READ)));
             context.call(
                     new Call.ReadEnabledEvents(server),
                     read -> read.value().result().ifPresent(events -> memory.setRunsEvents(server, !events.isEmpty())));

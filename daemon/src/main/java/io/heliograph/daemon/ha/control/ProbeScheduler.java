@@ -61,6 +61,8 @@ final class ProbeScheduler implements ClusterController.Probes {
     private static final int URGENCY = 40;
 
     private static final Duration STABLE_AFTER = MASTER_INTERVAL.multipliedBy(URGENCY);
+    /** A generous estimate of what each cluster adds to the duration of a mass outage. */
+    private static final Duration TIME_PER_FAILOVER = Duration.ofMillis(120);
     /**
      * Each monitored cluster adds this much to the probe interval of stable masters, and each unstable one to the
      * {@link #minInterval}.
@@ -169,7 +171,7 @@ final class ProbeScheduler implements ClusterController.Probes {
          * When a probe result last changed. A new cluster starts as stable, so that thousands of new ones do not starve
          * each other.
          */
-        private Moment changedAt = publishedAt.plus(STABLE_AFTER.negated());
+        private Moment changedAt = publishedAt.plus(Duration.ofDays(-1));
         /** The same, or later if other nodes or failover tools have reported a change. */
         private Moment expeditedAt = changedAt;
 
@@ -220,9 +222,21 @@ final class ProbeScheduler implements ClusterController.Probes {
             return isUnpublished() && context.isWithin(PROMOTION_PERIOD, expeditedAt);
         }
 
+        /**
+         * Whether its last change still decides how often it is probed. In a large fleet, that ends as soon as the
+         * cluster is healthy again. In a mass outage, it lasts until the other clusters have had time to fail over:
+         * returning to the usual probes and inspections would starve them.
+         */
+        boolean hasJustChanged() {
+            boolean hasRecovered =
+                    turns > TURNS && difference != null && !difference.isDifferent() && comparedAt.isAfter(expeditedAt);
+            long nanos = Math.max(STABLE_AFTER.toNanos(), unstable * TIME_PER_FAILOVER.toNanos());
+            return !hasRecovered && context.moment().nanos() - expeditedAt.nanos() < nanos;
+        }
+
         /** Whether no decision is near, so that the servers can wait for their turn. */
         boolean isStable() {
-            return !context.isWithin(STABLE_AFTER, expeditedAt) && difference != null && !difference.isUrgent();
+            return !hasJustChanged() && difference != null && !difference.isUrgent();
         }
 
         @Nullable
@@ -382,7 +396,7 @@ final class ProbeScheduler implements ClusterController.Probes {
     @Override
     public boolean isInMassOutage(String alias) {
         Cluster cluster = clusters.get(alias);
-        return cluster != null && context.isWithin(STABLE_AFTER, cluster.expeditedAt) && isThrottled(cluster);
+        return cluster != null && cluster.hasJustChanged() && isThrottled(cluster);
     }
 
     /** The leader needs new probes of a cluster to end its outage. They do not wait for the {@link #minInterval}. */
@@ -431,9 +445,8 @@ final class ProbeScheduler implements ClusterController.Probes {
             return Duration.ZERO;
         }
         long turn = turns * TICK.toNanos();
-        long interval = context.isWithin(STABLE_AFTER, cluster.expeditedAt)
-                ? minInterval(cluster)
-                : clusters.size() * INTERVAL_PER_CLUSTER.toNanos();
+        long interval =
+                cluster.hasJustChanged() ? minInterval(cluster) : clusters.size() * INTERVAL_PER_CLUSTER.toNanos();
         return Duration.ofNanos(Math.min(turn, interval) / Math.max(1, context.voters()));
     }
 
@@ -517,9 +530,10 @@ final class ProbeScheduler implements ClusterController.Probes {
 
     private void addIfDue(Cluster cluster, Target target, boolean hasTurn, List<DueProbe> due) {
         boolean isMaster = target.address.equals(cluster.registered.master().address());
-        // a replaced master may accept writes as soon as it returns
-        boolean mayBeWritable =
-                isMaster || cluster.registered.roles().of(target.address).isUnfenced();
+        // a replaced master may accept writes as soon as it returns, but only the leader can fence it
+        boolean mayBeWritable = isMaster
+                || (context.isLeader()
+                        && cluster.registered.roles().of(target.address).isUnfenced());
         long turn = TICK.toNanos() * turns;
         // with thousands of clusters, the replicas' interval grows like the masters'
         long stableInterval =
@@ -534,9 +548,8 @@ final class ProbeScheduler implements ClusterController.Probes {
             interval = hasTurn && normal <= turn ? 1 : normal - turn / 2 + 1;
         } else {
             normal = mayBeWritable ? MASTER_INTERVAL.toNanos() : replicaIntervalNanos;
-            interval = context.isWithin(STABLE_AFTER, cluster.expeditedAt)
-                    ? Math.min(normal, Math.max(URGENT_INTERVAL.toNanos(), urgency))
-                    : normal;
+            interval =
+                    cluster.hasJustChanged() ? Math.min(normal, Math.max(URGENT_INTERVAL.toNanos(), urgency)) : normal;
             isUrgent = interval < normal;
             if (cluster.validPromotion() == null) {
                 interval = Math.max(interval, Math.min(stableInterval, minInterval(cluster)));
@@ -837,9 +850,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         }
 
         boolean isOutdated = cluster.difference == null || !cluster.comparedAt.isAfter(cluster.changedAt);
-        if (isOutdated
-                && isThrottled(cluster)
-                && (!cluster.mayCompare || context.isWithin(STABLE_AFTER, cluster.expeditedAt))) {
+        if (isOutdated && isThrottled(cluster) && (!cluster.mayCompare || cluster.hasJustChanged())) {
             return true; // the rounds limit their own work
         }
         long interval = Math.min(MAX_REPLICA_INTERVAL.toNanos(), TICK.toNanos() * turns * turns / TURNS);

@@ -120,9 +120,9 @@ Depends: default-jre-headless (>= 2:1.17) | java17-runtime-headless, adduser
 Section: database
 Priority: optional
 Description: master discovery and failover for replicated databases
- Publishes the master of each database cluster to Consul, ZooKeeper or a SQL
- table in every data centre. For MySQL and MariaDB, it also runs switchovers
- and manual or automatic failovers.
+ Publishes the master of each database cluster to Consul, ZooKeeper, etcd,
+ Kubernetes or a SQL table in every data centre. For MySQL and MariaDB, it also
+ runs switchovers and manual or automatic failovers.
 CONTROL
 }
 

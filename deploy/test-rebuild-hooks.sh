@@ -96,7 +96,7 @@ step "following the guide"
 { echo && blocks yaml; } >>"$work/node1/etc/heliograph/heliograph.yaml"
 on node1 systemctl start heliograph
 await as_operator 'heliograph cluster add orders db1:3306 --server db2:3306'
-as_operator 'heliograph doctor orders --rebuild --sql | ssh db1 sudo mariadb --binary-mode'
+as_operator 'heliograph generate sql orders --rebuild | ssh db1 sudo mariadb --binary-mode'
 as_operator "$(blocks sh)"
 
 step "a hostile node gets no shell, terminal, file transfer or tunnel"

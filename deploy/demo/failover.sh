@@ -126,10 +126,10 @@ tell() {
   step "Three MariaDB servers: db1 is the master, db2 and db3 replicate from it"
   start_replication
   lines=1 run heliograph cluster add orders "${address[1]}@dc1" --server "${address[2]}@dc2" --server "${address[3]}@dc3"
-  local doctor=(heliograph doctor orders --sql)
-  ! can_rebuild || doctor+=(--rebuild)
-  say "\$ ${doctor[*]} | demo sql db1 --binary-mode"
-  "${doctor[@]}" | demo sql db1 --binary-mode
+  local generate=(heliograph generate sql orders)
+  ! can_rebuild || generate+=(--rebuild)
+  say "\$ ${generate[*]} | demo sql db1 --binary-mode"
+  "${generate[@]}" | demo sql db1 --binary-mode
   say '$ heliograph cluster configure orders --auto-failover'
   await "automatic failover" heliograph cluster configure orders --auto-failover
   ! can_rebuild || lines=1 run heliograph cluster configure orders --auto-rebuild
@@ -160,7 +160,7 @@ suggest() {
   ! can_rebuild || fate="it is rebuilt automatically"
   [ "$master" = "${address[1]}" ] || name=db3
   cat <<TEXT
-    heliograph history orders --verbose   # the timeline of the failover
+    heliograph history orders --timeline   # the timeline of the failover
     demo start db2                        # the old master rejoins; with an unacknowledged last row, $fate
     heliograph acknowledge orders         # end the cooldown, which blocks the next automatic failover for an hour
     heliograph cluster show orders        # repeat until the failover readiness is "ready"

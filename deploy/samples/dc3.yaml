@@ -16,7 +16,7 @@ http:
   tls: { certificate: node.pem, key: node.key }
   auth: { tokens-file: tokens.yaml }
 
-# The logins for MySQL and MariaDB servers. "heliograph doctor ALIAS --sql" creates these users.
+# The logins for MySQL and MariaDB servers. "heliograph generate sql ALIAS" creates these users.
 topology:
   mysql: { user: heliograph_monitor, password-file: monitor.password }
   admin: { user: heliograph_admin, password-file: admin.password }

@@ -286,22 +286,35 @@ final class ReparentCommands {
 
     CommandResult pause(ReplicatedState now, Pause command) {
         if (command.alias().isEmpty()) {
+            long before = now.pausedUntil();
             if (command.until() <= command.decidedAt()) {
                 now.setPausedUntil(0);
             } else if (!now.isPausedByRestore()) { // a pause confirms no master
                 now.setPausedUntil(command.until());
             }
-            now.clusters().monitored().stream()
+            List<RegisteredCluster> toStop = now.clusters().monitored().stream()
                     .filter(cluster -> isStoppedBy(command, cluster))
-                    .toList()
-                    .forEach(cluster -> now.clusters().put(stopped(cluster, command)));
-            return withoutKeys(true);
+                    .toList();
+            toStop.forEach(cluster -> now.clusters().put(stopped(cluster, command)));
+            return withoutKeys(!toStop.isEmpty() || (before != now.pausedUntil() && !endsNothing(command, before)));
         }
         FailoverRestrictions.Pause pause =
                 new FailoverRestrictions.Pause(command.server(), command.until(), command.reason());
-        return ClusterCommands.updateMonitored(
+        long until = now.clusters()
+                .get(command.alias())
+                .map(cluster -> cluster.restrictions().pausedUntil(command.server()))
+                .orElse(0L);
+        CommandResult result = ClusterCommands.updateMonitored(
                 now, command.alias(), cluster -> (isStoppedBy(command, cluster) ? stopped(cluster, command) : cluster)
                         .withRestrictions(cluster.restrictions().with(pause, command.decidedAt())));
+        return result instanceof CommandResult.Done done && endsNothing(command, until)
+                ? new CommandResult.Done(done.revision(), false, List.of())
+                : result;
+    }
+
+    /** Whether the command ends a pause that has expired, or has never begun. Dropping its record is no change. */
+    private static boolean endsNothing(Pause command, long pausedUntil) {
+        return Math.max(command.until(), pausedUntil) <= command.decidedAt();
     }
 
     private static boolean isStoppedBy(Pause pause, RegisteredCluster cluster) {

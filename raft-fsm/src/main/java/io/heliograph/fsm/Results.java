@@ -39,7 +39,7 @@ final class Results {
     }
 
     static Refused outOfService(RegisteredCluster cluster, HostPort server) {
-        String arguments = cluster.alias() + " --server " + server;
+        String arguments = cluster.alias() + " " + server;
         String cause;
         if (cluster.roles().runningRebuild(server).isPresent()) {
             cause = " is being rebuilt; wait for that, or run heliograph abort " + arguments;
@@ -48,7 +48,7 @@ final class Results {
                     " is incomplete, and a clone may still be erasing it; the leader stops that as soon as it reaches the server";
         } else {
             cause =
-                    " is incomplete, because its rebuild did not finish; rebuild it or, if you have checked its data, run heliograph acknowledge "
+                    " is incomplete, because its rebuild did not finish; rebuild it or, if you have checked its data, run heliograph unsafe accept-data "
                             + arguments;
         }
         return new Refused(Reason.OUT_OF_SERVICE, server + cause, null);

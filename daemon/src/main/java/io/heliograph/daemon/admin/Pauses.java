@@ -71,4 +71,15 @@ public final class Pauses {
                                 .count()
                         >= semiSync.requiredAcks();
     }
+
+    /**
+     * Ends the cooldown of a cluster. One that has expired by this node's clock is reported as unchanged. It is still
+     * cleared, because the leader's clock may be behind.
+     */
+    public static WriteOutcome endCooldown(WriteService service, RegisteredCluster cluster) {
+        long until = cluster.restrictions().cooldownUntil();
+        boolean hasExpired = until > 0 && until <= System.currentTimeMillis();
+        WriteOutcome outcome = service.append(new Command.Acknowledge(cluster.alias(), null));
+        return hasExpired && outcome instanceof WriteOutcome.Committed ? WriteOutcome.Committed.UNCHANGED : outcome;
+    }
 }

@@ -17,21 +17,22 @@ import picocli.CommandLine.Parameters;
             "A switchover that has not published its candidate rolls back. Otherwise the servers stay as they are."
                     + " A server whose copy has begun stays incomplete."
         },
-        footer = {"heliograph abort orders", "heliograph abort orders --server db1:3306 --dry-run"})
+        footer = {"heliograph abort orders", "heliograph abort orders db1:3306 --dry-run"})
 final class AbortCommand extends ClientCommand {
 
-    @Parameters(paramLabel = "ALIAS", description = ALIAS)
+    @Parameters(index = "0", paramLabel = "ALIAS", description = ALIAS)
     String alias = "";
 
-    @Option(
-            names = "--server",
+    @Parameters(
+            index = "1",
+            arity = "0..1",
             paramLabel = "SERVER",
-            description =
-                    "End the rebuild of this server. Required if several are running, and until five minutes after a switchover or failover.")
+            description = "End the rebuild of this server. You can omit it if only one rebuild is running, and there"
+                    + " was no switchover or failover in the last five minutes.")
     @Nullable
     String server;
 
-    @Option(names = "--dry-run", description = "Show what would happen; change nothing.")
+    @Option(names = "--dry-run", description = "Show what would happen, and change nothing.")
     boolean dryRun;
 
     @Override

@@ -26,10 +26,10 @@ final class AdoptCommand extends ClientCommand {
 
     private static final String EPOCH = "/v1/epoch";
 
-    @Option(names = "--store", paramLabel = "NAME", description = "Only stores with this name.")
+    @Option(names = "--store", paramLabel = "NAME", description = "Use only the store with this name.")
     String store = "";
 
-    @Option(names = "--dry-run", description = "Show the changes without making them.")
+    @Option(names = "--dry-run", description = "Show what would happen, and change nothing.")
     boolean dryRun;
 
     /**

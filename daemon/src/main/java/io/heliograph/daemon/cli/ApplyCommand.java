@@ -55,10 +55,10 @@ final class ApplyCommand extends ClientCommand {
             names = {"-f", "--file"},
             required = true,
             paramLabel = "FILE",
-            description = "The file of clusters, as cluster export prints it; - for standard input.")
+            description = "The file of clusters, as cluster export prints it. Use - for standard input.")
     Path file = Path.of("");
 
-    @Option(names = "--dry-run", description = "Print the difference, and change nothing.")
+    @Option(names = "--dry-run", description = "Show what would happen, and change nothing.")
     boolean dryRun;
 
     @Option(
@@ -69,8 +69,8 @@ final class ApplyCommand extends ClientCommand {
 
     @Option(
             names = "--force",
-            description =
-                    "Enable automatic failover, or remove a server, despite the problems that are marked with --force.")
+            description = "Proceed despite the refusals that name --force."
+                    + " They concern enabling automatic failover, and removing a server.")
     boolean force;
 
     /** The items of {@link #DECLARATIONS}, by alias. */

@@ -52,7 +52,7 @@ abstract class CliCommand implements Callable<Integer> {
 
     private @Nullable CliSettings settings;
 
-    private CommandSpec spec() {
+    final CommandSpec spec() {
         if (spec == null) {
             throw new IllegalStateException("command was not created by picocli");
         }
@@ -67,11 +67,15 @@ abstract class CliCommand implements Callable<Integer> {
         return console().out();
     }
 
-    /** The parent command, if it has the same options: users may place an option before the subcommand. */
+    /** The nearest command above that has the same options: users may place an option before the subcommand. */
     @Nullable
     CliCommand parentCommand() {
-        CommandSpec parent = spec().parent();
-        return parent != null && parent.userObject() instanceof CliCommand command ? command : null;
+        for (CommandSpec above = spec().parent(); above != null; above = above.parent()) {
+            if (above.userObject() instanceof CliCommand command) {
+                return command;
+            }
+        }
+        return null;
     }
 
     /** The user's settings, read once. */

@@ -60,7 +60,7 @@ abstract class ClientCommand extends CliCommand {
     @Option(
             names = "--ca",
             paramLabel = "FILE",
-            description = "CA certificates that verify the server (PEM); default: Java's truststore")
+            description = "CA certificates that verify the server (PEM). Default: Java's truststore")
     @Nullable
     Path ca;
 
@@ -76,10 +76,6 @@ abstract class ClientCommand extends CliCommand {
             names = {"-v", "--verbose"},
             description = "Print each request to standard error")
     boolean verbose;
-
-    boolean printsRequests() {
-        return verbose;
-    }
 
     ApiClient api() {
         return api(chosenEndpoints());
@@ -110,7 +106,7 @@ abstract class ClientCommand extends CliCommand {
 
     ApiClient api(List<Endpoint> nodes, Duration requestTimeout) {
         isJson(); // errors of the client use the chosen format
-        boolean isVerbose = option(command -> command.printsRequests() ? Boolean.TRUE : null) != null;
+        boolean isVerbose = option(command -> command.verbose ? Boolean.TRUE : null) != null;
         return new ApiClient(nodes, credentials(), requestTimeout, isVerbose ? console()::printNote : line -> {});
     }
 

@@ -41,7 +41,7 @@ final class ClusterAddCommand extends WriteCommand {
     @Option(
             names = "--server",
             paramLabel = "SERVER[@DC]",
-            description = "A replica to monitor. Repeat the option for each.")
+            description = "Monitor this server. Repeat the option for each replica.")
     List<String> servers = List.of();
 
     @Option(
@@ -52,13 +52,14 @@ final class ClusterAddCommand extends WriteCommand {
 
     @Option(
             names = "--yes",
-            description = "With --discover: do not prompt, and log in only to named or already monitored servers.")
+            description = "Do not prompt for confirmation."
+                    + " With --discover, the nodes then log in only to named or already monitored servers.")
     boolean yes;
 
     @Option(
             names = "--kind",
             paramLabel = "KIND",
-            description = "mysql, mariadb or postgresql; default: unchanged, or mysql.")
+            description = "mysql, mariadb or postgresql. Default: unchanged, or mysql.")
     @Nullable
     String kind;
 
@@ -67,7 +68,10 @@ final class ClusterAddCommand extends WriteCommand {
             description = "Register the cluster even if the nodes cannot resolve the host of its master.")
     boolean unresolvedOk;
 
-    @Option(names = "--force", description = "Register a monitored cluster even if MASTER is read-only.")
+    @Option(
+            names = "--force",
+            description = "Proceed despite the refusals that name --force."
+                    + " Registers a monitored cluster even if MASTER is read-only.")
     boolean force;
 
     @Override

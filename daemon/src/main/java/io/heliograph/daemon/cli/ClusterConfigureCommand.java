@@ -31,7 +31,7 @@ final class ClusterConfigureCommand extends WriteCommand {
     @Option(
             names = "--server",
             paramLabel = "SERVER[@DC]",
-            description = "Monitor this server, or declare its data centre; @none clears the declaration.")
+            description = "Monitor this server. @DC declares its data centre, and @none clears that.")
     List<String> servers = List.of();
 
     @Option(
@@ -131,8 +131,8 @@ final class ClusterConfigureCommand extends WriteCommand {
 
     @Option(
             names = "--force",
-            description =
-                    "Enable automatic failover, or remove a server, despite the problems that are marked with --force.")
+            description = "Proceed despite the refusals that name --force."
+                    + " They concern enabling automatic failover, and removing a server.")
     boolean force;
 
     @Override

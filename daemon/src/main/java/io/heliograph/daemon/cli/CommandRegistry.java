@@ -26,13 +26,23 @@ final class CommandRegistry {
                             "acknowledge",
                             "pause",
                             "maintenance",
-                            "resume")),
+                            "resume",
+                            "unsafe")),
             new Task(
                     "Operate the Raft group",
                     List.of("status", "leader", "member", "snapshot", "adopt", "token", "notify")),
             new Task(
                     "Set up",
-                    List.of("init", "bootstrap", "server", "doctor", "check-config", "import-config", "completion")));
+                    List.of(
+                            "init",
+                            "bootstrap",
+                            "server",
+                            "doctor",
+                            "generate",
+                            "check-config",
+                            "import-config",
+                            "completion")),
+            new Task("Get help", List.of("help")));
 
     /** All commands, in the order of the help text. */
     static final List<String> NAMES =
@@ -70,6 +80,7 @@ final class CommandRegistry {
             case "rebuild" -> new RebuildCommand();
             case "save-errant" -> new SaveErrantCommand();
             case "acknowledge" -> new AcknowledgeCommand();
+            case "unsafe" -> new UnsafeCommand();
             case "history" -> new HistoryCommand();
             case "pause" -> new PauseCommand.Pause();
             case "maintenance" -> new PauseCommand.Maintenance();
@@ -80,9 +91,11 @@ final class CommandRegistry {
             case "snapshot" -> new SnapshotCommand();
             case "token" -> new TokenCommand();
             case "doctor" -> new DoctorCommand();
+            case "generate" -> new GenerateCommand();
             case "check-config" -> new CheckConfigCommand();
             case "import-config" -> new ImportConfigCommand();
             case "completion" -> new CompletionCommand();
+            case "help" -> new HelpCommand();
             default -> throw new IllegalArgumentException(name);
         };
     }

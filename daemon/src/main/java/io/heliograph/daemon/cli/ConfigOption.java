@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
 final class ConfigOption {
 
     @Option(
-            names = {"-f", "--config"},
+            names = "--config",
             paramLabel = "FILE",
             description = "Configuration file; default: $HELIOGRAPH_CONFIG, or /etc/heliograph/heliograph.yaml")
     Path file = Path.of(System.getenv().getOrDefault("HELIOGRAPH_CONFIG", "/etc/heliograph/heliograph.yaml"));

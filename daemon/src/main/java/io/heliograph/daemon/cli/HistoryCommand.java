@@ -12,11 +12,8 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph history}. */
 @Command(
         name = "history",
-        description = {
-            "List the latest changes of master, newest first.",
-            "With --verbose, show the timeline of each switchover and failover."
-        },
-        footer = {"heliograph history orders --limit 5", "heliograph history orders --verbose"})
+        description = "List the latest changes of master, newest first.",
+        footer = {"heliograph history orders --limit 5", "heliograph history orders --timeline"})
 final class HistoryCommand extends ClientCommand {
 
     @Parameters(paramLabel = "ALIAS", arity = "0..1", description = "Default: all clusters.")
@@ -26,11 +23,8 @@ final class HistoryCommand extends ClientCommand {
     @Option(names = "--limit", paramLabel = "NUMBER", description = "Maximum number of entries; default: 20.")
     int limit = 20;
 
-    /** Here, {@code --verbose} asks for the timelines. */
-    @Override
-    boolean printsRequests() {
-        return false;
-    }
+    @Option(names = "--timeline", description = "Show the steps of each switchover and failover.")
+    boolean timeline;
 
     @Override
     public Integer call() {
@@ -57,7 +51,7 @@ final class HistoryCommand extends ClientCommand {
             List<String> lines = table.lines(console().usesColours());
             for (int row = 0; row < lines.size(); row++) {
                 out().println(lines.get(row));
-                if (verbose) {
+                if (timeline) {
                     // the first line is the heading
                     ClusterText.timeline(found.path(row - 1)).forEach(this::printLine);
                     ClusterText.cost(found.path(row - 1)).forEach(line -> printLine("  " + line));

@@ -35,16 +35,19 @@ import picocli.CommandLine.Parameters;
         },
         footer = {
             "heliograph import-config /etc/orchestrator.conf.json --to heliograph.yaml",
-            "heliograph import-config --api http://orchestrator:3000 --to clusters.yaml"
+            "heliograph import-config --orchestrator http://orchestrator:3000 --to clusters.yaml"
         })
 final class ImportConfigCommand extends CliCommand {
 
-    @Parameters(paramLabel = "FILE", arity = "0..1", description = "The orchestrator.conf.json; optional with --api.")
+    @Parameters(
+            paramLabel = "FILE",
+            arity = "0..1",
+            description = "The orchestrator.conf.json; optional with --orchestrator.")
     @Nullable
     Path file;
 
     @Option(
-            names = "--api",
+            names = "--orchestrator",
             paramLabel = "URL",
             description =
                     "Write a file for heliograph apply instead, with the clusters of this orchestrator. Logs in with"
@@ -55,7 +58,7 @@ final class ImportConfigCommand extends CliCommand {
     @Option(
             names = "--ca",
             paramLabel = "FILE",
-            description = "With --api: CA certificates that verify orchestrator (PEM).")
+            description = "CA certificates that verify the server (PEM). Used with --orchestrator.")
     @Nullable
     Path ca;
 
@@ -71,7 +74,7 @@ final class ImportConfigCommand extends CliCommand {
     @Option(
             names = "--group",
             paramLabel = "NAME",
-            description = "Name of the Heliograph group, the same on every node; default: ${DEFAULT-VALUE}")
+            description = "Name of the Raft group. It must be the same on every node; default: ${DEFAULT-VALUE}")
     String group = "masters";
 
     @Override
@@ -82,7 +85,7 @@ final class ImportConfigCommand extends CliCommand {
         } else if (file != null) {
             result = OrchestratorImport.run(file.toString(), read(file), group);
         } else {
-            throw CliException.usage("missing FILE or --api; see heliograph import-config --help");
+            throw CliException.usage("missing FILE or --orchestrator; see heliograph import-config --help");
         }
         StringBuilder text = new StringBuilder("# Converted from orchestrator's configuration. Check these notes:\n");
         result.notes().forEach(note -> text.append("#   ").append(note).append('\n'));
@@ -104,8 +107,8 @@ final class ImportConfigCommand extends CliCommand {
                 console().printNote("tokens.yaml was not written; use --to");
             }
         } else {
-            String check = api == null ? "check-config" : "doctor";
-            printLine("wrote " + target + "; check it with heliograph " + check + " -f " + target);
+            String check = api == null ? "check-config --config " : "doctor -f ";
+            printLine("wrote " + target + "; check it with heliograph " + check + target);
             result.notes().forEach(this::printLine);
         }
         return ExitCodes.DONE;

@@ -35,7 +35,7 @@ final class InitCommand extends CliCommand {
             names = "--group",
             required = true,
             paramLabel = "NAME",
-            description = "Name of the Raft group, which serves all database clusters.")
+            description = "Name of the Raft group. One group serves all database clusters.")
     String group = "";
 
     @Option(

@@ -92,8 +92,8 @@ final class KvCommand {
         @Option(
                 names = "--store",
                 paramLabel = "NAME",
-                description =
-                        "Read from this store of the node, not from the replicated state; every node has 'internal'.")
+                description = "Use only the store with this name."
+                        + " Reads the node's store instead of the replicated state. Every node has 'internal'.")
         @Nullable
         String store;
 

@@ -44,7 +44,12 @@ final class LeaderCommand extends ClientCommand {
         public Integer call() {
             JsonNode response =
                     api().call("POST", "/v1/leader", ApiClient.object().put("to", to));
-            return print(response, response.path("leader").asText() + " is the leader");
+            String leader = response.path("leader").asText();
+            return print(
+                    response,
+                    response.path("changed").asBoolean(true)
+                            ? leader + " is the leader"
+                            : "unchanged: " + leader + " is the leader already");
         }
     }
 }

@@ -36,8 +36,8 @@ import picocli.CommandLine.TypeConversionException;
         name = "heliograph",
         description = {
             "Master discovery and failover for database clusters, across data centres.",
-            "Publishes each cluster's master to Consul, ZooKeeper and SQL through Raft, and performs switchover and failover"
-                    + " of MySQL and MariaDB."
+            "Publishes each cluster's master to Consul, ZooKeeper, etcd, Kubernetes or a SQL table, and performs"
+                    + " switchover and failover of MySQL and MariaDB."
         },
         footerHeading = "%nExamples:%n",
         footer = {
@@ -57,7 +57,8 @@ import picocli.CommandLine.TypeConversionException;
             "2:invalid usage or configuration",
             "3:not reachable, or no quorum",
             "4:outcome unknown",
-            "10:server: corrupted data",
+            "5:apply: some clusters failed, and the others were applied",
+            "10:server: corrupted data, or a full or read-only disk",
             "11:server: state machine failed, or state differs from a majority",
             "12:server: empty node that knows no other member",
             "13:server: data directory of an incompatible version"

@@ -82,7 +82,11 @@ final class MemberCommand {
         @Override
         public Integer call() {
             JsonNode response = api().call("POST", MEMBERS, addresses().put("id", id));
-            return print(response, id + " is a member; it becomes a voter when it has caught up");
+            return print(
+                    response,
+                    response.path("changed").asBoolean(true)
+                            ? id + " is a member; it becomes a voter when it has caught up"
+                            : "unchanged: " + id + " is a member with these addresses already");
         }
     }
 

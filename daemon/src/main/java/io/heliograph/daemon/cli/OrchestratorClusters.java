@@ -172,11 +172,12 @@ final class OrchestratorClusters {
                                     .replace(
                                             "a valid token (--token-file or HELIOGRAPH_TOKEN_FILE)",
                                             "ORCHESTRATOR_AUTH_USER and ORCHESTRATOR_AUTH_PASSWORD")
-                                    .replace("--endpoint or HELIOGRAPH_ENDPOINTS", "--api"));
+                                    .replace("--endpoint or HELIOGRAPH_ENDPOINTS", "--orchestrator"));
         }
         // Go encodes an empty list as null
         if (!response.isArray() && !response.isNull()) {
-            throw CliException.refused("the response to " + path + " is not a list; is --api the URL of orchestrator?");
+            throw CliException.refused(
+                    "the response to " + path + " is not a list; is --orchestrator the URL of orchestrator?");
         }
         return response;
     }

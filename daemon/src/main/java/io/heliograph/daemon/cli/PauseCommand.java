@@ -13,24 +13,14 @@ import picocli.CommandLine.Parameters;
 abstract class PauseCommand extends WriteCommand {
 
     private static final String DURATION = "Duration, from 1m to 30d, for example 2h.";
-    private static final String CLUSTER = "Alias of the server's cluster, if several monitor it.";
 
     /** Writes the pause of one cluster, or the group-wide pause if {@code alias} is null. */
     final int writePause(String method, @Nullable String alias, String body) {
         return write(method, (alias == null ? "/v1" : ClusterCommand.path(alias)) + "/pause", body);
     }
 
-    /**
-     * Writes the maintenance of a server.
-     *
-     * @param alias null for the only cluster that monitors the server
-     */
-    final int writeMaintenance(String method, @Nullable String alias, String server, String body) {
-        String path = ClusterCommand.path(alias == null ? clusterOf(server) : alias);
-        return write(method, path + "/maintenance/" + ApiClient.encoded(server), body);
-    }
-
-    private String clusterOf(String server) {
+    /** The alias of the only cluster that monitors this server. */
+    final String clusterOf(String server) {
         List<String> aliases = api().get("/v1/clusters?server=" + ApiClient.encoded(server))
                 .valueStream()
                 .map(cluster -> cluster.path("alias").asText())
@@ -51,6 +41,9 @@ abstract class PauseCommand extends WriteCommand {
         if (response.has("cluster")) {
             super.printWrite(response);
         } else {
+            if (!response.path("changed").asBoolean()) {
+                printLine("unchanged");
+            }
             printLine(
                     "automatic failover of all clusters: "
                             + (response.hasNonNull("pausedUntil")
@@ -86,32 +79,68 @@ abstract class PauseCommand extends WriteCommand {
     @Command(
             name = "maintenance",
             description = {
-                "Announce planned downtime of a database server.",
+                "Begin or end planned downtime of a database server.",
                 "Until it ends, the server triggers no automatic failover and no alert, and is not promoted automatically."
             },
-            footer = "heliograph maintenance db3:3306 --for 2h --reason patching")
+            footer = {
+                "heliograph maintenance db3:3306 --for 2h --reason patching",
+                "heliograph maintenance db3:3306 --end"
+            })
     static final class Maintenance extends PauseCommand {
         @Parameters(paramLabel = "SERVER", description = "A monitored server, HOST:PORT.")
         String server = "";
 
-        @Option(names = "--for", paramLabel = "TIME", required = true, description = DURATION)
-        String duration = "";
+        @Option(names = "--for", paramLabel = "TIME", description = DURATION)
+        @Nullable
+        String duration;
 
-        @Option(names = "--cluster", paramLabel = "CLUSTER", description = CLUSTER)
+        @Option(
+                names = "--end",
+                description =
+                        "End the maintenance now. If the server is a dead master, its failover can start at once.")
+        boolean end;
+
+        @Option(
+                names = "--cluster",
+                paramLabel = "ALIAS",
+                description = "Only for this cluster. Needed if several clusters monitor the server.")
         @Nullable
         String cluster;
 
-        @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, shown by cluster show.")
+        @Option(
+                names = "--reason",
+                paramLabel = "TEXT",
+                description = "Why you make this change. The command cluster show prints it.")
         @Nullable
         String reason;
 
         @Override
         public Integer call() {
-            return writeMaintenance(
-                    "PUT",
-                    cluster,
-                    server,
-                    new RequestBody().put("for", duration).put("reason", reason).text());
+            if (end == (duration != null)) {
+                throw CliException.usage("give either --for TIME or --end; see heliograph maintenance --help");
+            }
+            if (end && reason != null) {
+                throw CliException.usage("--reason needs --for");
+            }
+            String path = ClusterCommand.path(cluster == null ? clusterOf(server) : cluster) + "/maintenance/"
+                    + ApiClient.encoded(server);
+            return end
+                    ? write("DELETE", path, "")
+                    : write(
+                            "PUT",
+                            path,
+                            new RequestBody()
+                                    .put("for", duration)
+                                    .put("reason", reason)
+                                    .text());
+        }
+
+        @Override
+        String summary(JsonNode response) {
+            return end
+                    ? summary(
+                            response, "the maintenance of " + server + " has ended", server + " is not in maintenance")
+                    : super.summary(response);
         }
     }
 
@@ -119,10 +148,10 @@ abstract class PauseCommand extends WriteCommand {
     @Command(
             name = "resume",
             description = {
-                "End a pause, or the maintenance of a server.",
+                "End a pause of automatic failover.",
                 "If nothing else blocks it, the automatic failover of a dead master then starts at once."
             },
-            footer = {"heliograph resume orders", "heliograph resume --server db3:3306"})
+            footer = {"heliograph resume orders", "heliograph resume"})
     static final class Resume extends PauseCommand {
         @Parameters(
                 arity = "0..1",
@@ -131,29 +160,21 @@ abstract class PauseCommand extends WriteCommand {
         @Nullable
         String alias;
 
-        @Option(names = "--server", paramLabel = "SERVER", description = "End the maintenance of this server instead.")
-        @Nullable
-        String server;
-
-        @Option(names = "--cluster", paramLabel = "CLUSTER", description = CLUSTER)
-        @Nullable
-        String cluster;
-
         @Override
         public Integer call() {
-            if (cluster != null && server == null) {
-                throw CliException.usage("--cluster needs --server; to end a pause, run heliograph resume " + cluster);
-            }
-            if (alias != null && server != null) {
-                throw CliException.usage("give either ALIAS or --server, not both");
-            }
             if (alias != null
                     && alias.contains(":")
                     && api().find(ClusterCommand.path(alias)).isMissingNode()) {
                 throw CliException.usage(
-                        alias + " is no cluster; to end the maintenance of a server, use --server " + alias);
+                        alias + " is no cluster; to end the maintenance of a server, run heliograph maintenance "
+                                + alias + " --end");
             }
-            return server == null ? writePause("DELETE", alias, "") : writeMaintenance("DELETE", cluster, server, "");
+            return writePause("DELETE", alias, "");
+        }
+
+        @Override
+        String summary(JsonNode response) {
+            return summary(response, "the pause of " + alias + " has ended", alias + " has no pause of its own");
         }
     }
 }

@@ -38,14 +38,15 @@ final class PublishCommand extends WriteCommand {
     @Nullable
     Long generation;
 
-    @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, recorded in the history.")
+    @Option(names = "--reason", paramLabel = "TEXT", description = "Why you make this change. The history records it.")
     @Nullable
     String reason;
 
     @Option(
             names = "--force",
-            description =
-                    "In a monitored cluster, publish the server even if it is read-only, unreachable or not monitored.")
+            description = "Proceed despite the refusals that name --force."
+                    + " Publishes a server even if it is read-only, unreachable, not monitored, or a replaced"
+                    + " master. The writes that it lacks are lost.")
     boolean force;
 
     @Override

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -69,12 +70,11 @@ final class RebuildCommand extends ClientCommand {
 
     @Option(
             names = "--dry-run",
-            description =
-                    "Show the donor, the method and the blockers; change nothing. Exit code 1 if there are blockers.")
+            description = "Show what would happen, and change nothing. The exit code is 1 if there are blockers.")
     boolean dryRun;
 
-    @Option(names = "--yes", description = "Do not prompt for confirmation. Required without a terminal.")
-    boolean yes;
+    @Mixin
+    Confirmation confirmation = new Confirmation();
 
     @Option(names = "--no-wait", description = "End when the rebuild has begun; cluster show has its progress.")
     boolean noWait;
@@ -87,11 +87,9 @@ final class RebuildCommand extends ClientCommand {
             JsonNode plan = send(true);
             print(plan, () -> printPlan(plan, "is possible"));
             return plan.path("blockers").isEmpty() ? ExitCodes.DONE : ExitCodes.REFUSED;
-        } else if (!yes) {
-            confirm();
-        }
+        } else confirmation.require(this, "a rebuild erases the server (preview it with --dry-run)", this::preview);
         ObjectNode response = (ObjectNode) send(false);
-        if (yes && !isJson()) {
+        if (confirmation.yes && !isJson()) {
             printPlan(response, "started");
         }
         if (noWait) {
@@ -110,11 +108,7 @@ final class RebuildCommand extends ClientCommand {
      * Shows the result of a dry run, and pins its donor, method and errant transactions, so that only what is confirmed
      * can begin.
      */
-    private void confirm() {
-        if (!console().environment().isInteractive() || isJson()) {
-            throw CliException.usage(
-                    "a rebuild erases the server, and needs --yes without a terminal or with JSON output; preview it with --dry-run");
-        }
+    private String preview() {
         JsonNode plan = send(true);
         if (!plan.path("blockers").isEmpty()) {
             throw CliException.refused(blocked(plan));
@@ -123,9 +117,7 @@ final class RebuildCommand extends ClientCommand {
         donor = plan.path("donor").asText();
         method = plan.path("method").asText();
         confirmedErrant = plan.path("errantTransactions").asText();
-        if (!console().confirm("All data on " + server + " will be erased. Rebuild it?")) {
-            throw CliException.refused("not confirmed; nothing changed");
-        }
+        return "All data on " + server + " will be erased. Rebuild it?";
     }
 
     private JsonNode send(boolean isDryRun) {

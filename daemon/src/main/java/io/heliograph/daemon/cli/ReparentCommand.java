@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -20,6 +21,11 @@ abstract class ReparentCommand extends ClientCommand {
 
     /** Longer than the server waits for the promotion. */
     static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+    /** Help text of {@code --allow-user}. */
+    static final String ALLOW_USER =
+            "Do not let the sessions of this database user block a switchover, although the user"
+                    + " can write despite read_only. Repeatable.";
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
@@ -35,10 +41,10 @@ abstract class ReparentCommand extends ClientCommand {
 
     @Option(
             names = "--dry-run",
-            description = "Show the candidate and all blockers; change nothing. Exit code 1 if there are blockers.")
+            description = "Show what would happen, and change nothing. The exit code is 1 if there are blockers.")
     boolean dryRun;
 
-    @Option(names = "--reason", paramLabel = "TEXT", description = "Reason, recorded in the history.")
+    @Option(names = "--reason", paramLabel = "TEXT", description = "Why you make this change. The history records it.")
     @Nullable
     String reason;
 
@@ -163,11 +169,7 @@ abstract class ReparentCommand extends ClientCommand {
                 description = "Proceed despite this blocker; --dry-run lists their names. Repeatable.")
         List<String> ignore = List.of();
 
-        @Option(
-                names = "--allow-user",
-                paramLabel = "USER",
-                description =
-                        "Proceed although this database user is connected, and could write despite read_only. Repeatable.")
+        @Option(names = "--allow-user", paramLabel = "USER", description = ALLOW_USER)
         List<String> allowedUsers = List.of();
 
         @Override
@@ -192,7 +194,10 @@ abstract class ReparentCommand extends ClientCommand {
             footer = {"heliograph failover orders --dry-run", "heliograph failover orders --candidate db2:3306 --yes"})
     static final class Failover extends ReparentCommand {
 
-        @Option(names = "--force", description = "Proceed despite the blockers that --dry-run marks with --force.")
+        @Option(
+                names = "--force",
+                description = "Proceed despite the refusals that name --force."
+                        + " This can lose acknowledged writes, so read the output of --dry-run first.")
         boolean force;
 
         @Option(
@@ -200,15 +205,15 @@ abstract class ReparentCommand extends ClientCommand {
                 description = "With --force: run no hook, and kill one that is running. Fence the old master yourself.")
         boolean skipHooks;
 
-        @Option(names = "--yes", description = "Do not prompt for confirmation. Required without a terminal.")
-        boolean yes;
+        @Mixin
+        Confirmation confirmation = new Confirmation();
 
         private @Nullable Long confirmedLoss;
 
         @Override
         public Integer call() {
-            if (!dryRun && !yes) {
-                confirm();
+            if (!dryRun) {
+                confirmation.require(this, "a failover can lose writes (preview it with --dry-run)", this::preview);
             }
             return super.call();
         }
@@ -217,11 +222,7 @@ abstract class ReparentCommand extends ClientCommand {
          * Shows the result of a dry run, and pins its candidate and its data loss, so that only what is confirmed can
          * happen.
          */
-        private void confirm() {
-            if (!console().environment().isInteractive() || isJson()) {
-                throw CliException.usage(
-                        "a failover can lose writes, and needs --yes without a terminal or with JSON output; preview it with --dry-run");
-            }
+        private String preview() {
             JsonNode plan = send(true);
             if (!plan.path("blockers").isEmpty()) {
                 throw CliException.refused(blocked(plan));
@@ -229,11 +230,8 @@ abstract class ReparentCommand extends ClientCommand {
             print(plan, true);
             candidate = plan.path("to").asText();
             confirmedLoss = plan.path("lostTransactions").asLong();
-            if (!console()
-                    .confirm("Writes that " + plan.path("from").asText() + " still accepts will be lost. Promote "
-                            + candidate + "?")) {
-                throw CliException.refused("not confirmed; nothing changed");
-            }
+            return "Writes that " + plan.path("from").asText() + " still accepts will be lost. Promote " + candidate
+                    + "?";
         }
 
         @Override

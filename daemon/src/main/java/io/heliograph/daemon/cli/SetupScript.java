@@ -16,7 +16,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Builds the output of {@code doctor --sql} and {@code --cnf} for one server. The operator passes it to root, but the
+ * Builds the output of {@code heliograph generate} for one server. The operator passes it to root, but the
  * facts come from a node, which is trusted less. So every line is a template of this class, and every value is either
  * the operator's or has passed {@link #checked}. No message of the node is printed, not even as a comment.
  *

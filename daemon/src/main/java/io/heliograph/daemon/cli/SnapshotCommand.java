@@ -88,7 +88,11 @@ final class SnapshotCommand {
         @Parameters(paramLabel = "FILE", description = "A file written by snapshot save.")
         Path file = Path.of("");
 
-        @Option(names = "--group", required = true, paramLabel = "NAME", description = "Name of the snapshot's group.")
+        @Option(
+                names = "--group",
+                required = true,
+                paramLabel = "NAME",
+                description = "Name of the Raft group. It must be the group that saved the snapshot.")
         String group = "";
 
         @Override
@@ -135,7 +139,7 @@ final class SnapshotCommand {
         /** Exactly one of these options is required. */
         static final class RestoreSource {
             @Option(
-                    names = "--file",
+                    names = "--snapshot",
                     paramLabel = "FILE",
                     description = "Restore a saved snapshot; the data directory must be empty.")
             @Nullable

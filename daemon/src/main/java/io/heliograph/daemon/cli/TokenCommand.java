@@ -80,7 +80,7 @@ final class TokenCommand implements Callable<Integer> {
                 names = "--cluster",
                 paramLabel = "ALIAS",
                 description =
-                        "Limit a write token to this cluster, or to an alias prefix such as orders-*. Repeatable.")
+                        "Only for this cluster. Limits a write token, also to a prefix such as orders-*. Repeatable.")
         List<String> clusters = List.of();
 
         @Option(

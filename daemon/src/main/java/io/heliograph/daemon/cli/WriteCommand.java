@@ -91,15 +91,25 @@ abstract class WriteCommand extends ClientCommand {
         }
     }
 
-    /** Prints the revision, the keys, and the resulting state of the cluster if the response has it. */
-    void printWrite(JsonNode response) {
-        ApiClient.strings(response.path("serverChanges")).forEach(this::printLine);
+    /** The line that says whether the write has changed anything. */
+    String summary(JsonNode response) {
         boolean changed = response.path("changed").asBoolean();
         // a change of settings writes no keys, and so has no revision of its own
         boolean isSetting = response.has("cluster") && response.path("entries").isEmpty();
         String revision = (changed ? " at revision " : " since revision ")
                 + response.path("revision").asLong();
-        out().println((changed ? "committed" : "unchanged") + (isSetting ? "" : revision));
+        return (changed ? "committed" : "unchanged") + (isSetting ? "" : revision);
+    }
+
+    /** A summary that names the effect of the write, or the reason why it had none. */
+    static String summary(JsonNode response, String effect, String whyUnchanged) {
+        return response.path("changed").asBoolean() ? "committed: " + effect : "unchanged: " + whyUnchanged;
+    }
+
+    /** Prints the revision, the keys, and the resulting state of the cluster if the response has it. */
+    void printWrite(JsonNode response) {
+        ApiClient.strings(response.path("serverChanges")).forEach(this::printLine);
+        printLine(summary(response));
         response.path("entries")
                 .forEach(entry -> printLine("  " + entry.path("key").asText() + " = "
                         + entry.path("value").asText()));

@@ -520,6 +520,6 @@ public final class OrchestratorImport {
         note(
                 "node.data-dir",
                 "starts empty, because orchestrator's data is not converted; run 'heliograph bootstrap' on one node, and import the"
-                        + " clusters with 'heliograph import-config --api'");
+                        + " clusters with 'heliograph import-config --orchestrator'");
     }
 }

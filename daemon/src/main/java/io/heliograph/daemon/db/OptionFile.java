@@ -55,7 +55,7 @@ public record OptionFile(List<Option> options, List<String> restartFor) {
         if (!status.supportsSemiSync()) {
             // loaded plugins survive a restart anyway, and MySQL logs an error for one that it finds twice
             sides.forEach(side -> options.add(new Option("plugin_load_add", "semisync_" + side + ".so")));
-            restartFor.add("the semi-sync plugins, unless you install them with --sql");
+            restartFor.add("the semi-sync plugins, unless you install them with generate sql");
         }
         // "loose" lets MySQL start without the plugin
         String prefix = (status.flavor().needsSemiSyncPlugins() ? "loose_" : "") + "rpl_semi_sync_" + sides.get(0);
@@ -71,7 +71,9 @@ public record OptionFile(List<Option> options, List<String> restartFor) {
         return new OptionFile(
                 Stream.concat(options.stream(), Stream.of(new Option("plugin_load_add", "mysql_clone.so")))
                         .toList(),
-                Stream.concat(restartFor.stream(), Stream.of("the clone plugin, unless you install it with --sql"))
+                Stream.concat(
+                                restartFor.stream(),
+                                Stream.of("the clone plugin, unless you install it with generate sql"))
                         .toList());
     }
 

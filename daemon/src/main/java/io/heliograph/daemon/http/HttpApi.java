@@ -42,6 +42,7 @@ import io.heliograph.daemon.http.v1.StaticFiles;
 import io.heliograph.daemon.http.v1.StatusApi;
 import io.heliograph.daemon.http.v1.TokensApi;
 import io.heliograph.daemon.http.v1.TopologyApi;
+import io.heliograph.daemon.http.v1.UnsafeApi;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteService;
@@ -92,7 +93,8 @@ public final class HttpApi {
         new EntriesApi(node, service, writes).addTo(router);
         new LeaderApi(node.log()).addTo(router);
         new SnapshotsApi(node).addTo(router);
-        new SettingsApi(node, setup, service, writes, json, dryRuns).addTo(router);
+        new SettingsApi(node, setup, service, writes, json).addTo(router);
+        new UnsafeApi(node, setup, service, writes, json).addTo(router);
         new DeclarationsApi(node, writes, declarations).addTo(router);
         new TopologyApi(node, controller, service, writes).addTo(router);
         new DoctorApi(node, controller, declarations).addTo(router);

@@ -33,6 +33,10 @@ public sealed interface WriteOutcome {
             List<String> serverChanges)
             implements WriteOutcome {
 
+        /** A request that concerns no keys, and has found nothing to change. */
+        public static final Committed UNCHANGED =
+                new Committed(Revision.NONE, false, List.of(), List.of(), Map.of(), List.of());
+
         /** A write that has changed no database server. */
         public Committed(
                 Revision revision,
@@ -86,8 +90,9 @@ public sealed interface WriteOutcome {
      * The change of the group's members is committed.
      *
      * @param index index of the new member list in the log
+     * @param changed false if the list was already as requested
      */
-    record MembersChanged(long index) implements WriteOutcome {}
+    record MembersChanged(long index, boolean changed) implements WriteOutcome {}
 
     /**
      * Not possible at the moment; nothing was written.

@@ -32,7 +32,7 @@ public final class OrchestratorReplacements {
             case "force-master-takeover" -> "heliograph failover ALIAS --candidate SERVER";
             case "ack-recovery", "ack-cluster-recoveries", "ack-all-recoveries" -> "heliograph acknowledge ALIAS";
             case "begin-downtime", "begin-maintenance" -> "heliograph maintenance SERVER --for TIME";
-            case "end-downtime", "end-maintenance" -> "heliograph resume --server SERVER";
+            case "end-downtime", "end-maintenance" -> "heliograph maintenance SERVER --end";
             case "disable-global-recoveries" -> "heliograph pause --for TIME";
             case "enable-global-recoveries" -> "heliograph resume";
             case "start-replica",

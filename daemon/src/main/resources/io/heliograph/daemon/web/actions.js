@@ -78,6 +78,7 @@ function failure({ status, message, body }) {
 }
 
 const done = (text) => html`<p>${mark("ok")} ${text}</p>`;
+const written = (result, effect, whyUnchanged) => (result.changed ? done(effect) : html`<p>Nothing changed: ${whyUnchanged}</p>`);
 
 // A node runs one dry run at a time for a token and cluster, and that of a closed dialog may not have ended.
 let lastDryRun = Promise.resolve();
@@ -368,7 +369,7 @@ export function acknowledge(alias) {
     label: "Acknowledge",
     method: "POST",
     path: clusterPath(alias) + "/acknowledge",
-    describe: (result) => html`${done("The cooldown has ended.")} ${readinessAfter(result)}`,
+    describe: (result) => html`${written(result, "The cooldown has ended.", "there was no cooldown.")} ${readinessAfter(result)}`,
   });
 }
 
@@ -396,7 +397,7 @@ export function resume(alias) {
     describe: (result) =>
       result.cluster?.monitoring.pausedUntil
         ? html`<p>${mark("warning")} ${alias} is still paused, because all clusters are. Resume them in the overview.</p>`
-        : html`${done("The pause has ended.")} ${readinessAfter(result)}`,
+        : html`${written(result, "The pause has ended.", "there was no pause.")} ${readinessAfter(result)}`,
   });
 }
 
@@ -418,7 +419,7 @@ export function endMaintenance(alias, server) {
     label: "End maintenance",
     method: "DELETE",
     path: maintenancePath(alias, server),
-    describe: (result) => html`${done("The maintenance has ended.")} ${readinessAfter(result)}`,
+    describe: (result) => html`${written(result, "The maintenance has ended.", "the server was not in maintenance.")} ${readinessAfter(result)}`,
   });
 }
 
@@ -430,7 +431,7 @@ export function publish({ alias, master }) {
       <label>New master <input name="master" placeholder="host:port" required autocomplete="off" spellcheck="false" /></label>`,
     run: async (values) => {
       const result = await send("PUT", clusterPath(alias) + "/master", { master: values.master.trim(), expected: master, reason: values.reason }, values.reason);
-      return html`${done(values.master + " is published.")} ${(result.warnings ?? []).map((warning) => html`<p>${mark("warning")} ${warning}</p>`)}`;
+      return html`${written(result, values.master + " is published.", values.master + " is published already.")} ${(result.warnings ?? []).map((warning) => html`<p>${mark("warning")} ${warning}</p>`)}`;
     },
   });
 }

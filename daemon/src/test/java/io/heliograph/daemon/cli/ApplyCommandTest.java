@@ -305,7 +305,7 @@ class ApplyCommandTest {
 
         assertThat(orders()).isEqualTo(before);
         assertThat(clusters().waiting()).containsExactly("next");
-        done("resume --server db2:3306");
+        done("maintenance db2:3306 --end");
         assertThat(apply("orders: {}").exitCode()).isZero();
         assertThat(orders().monitoring()).isEmpty();
     }
@@ -586,7 +586,7 @@ class ApplyCommandTest {
         done("resume orders");
         node.commit(new Command.Pause("orders", DB2, System.currentTimeMillis() + 3_600_000, 0, ""));
         expectNotPruned();
-        done("resume --server db2:3306");
+        done("maintenance db2:3306 --end");
         assertThat(apply("other: {}", "--prune", "--dry-run").exitCode()).isZero();
     }
 

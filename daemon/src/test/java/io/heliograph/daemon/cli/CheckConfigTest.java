@@ -61,7 +61,7 @@ class CheckConfigTest {
             Path file = write(raft.getLocalPort(), http.getLocalPort(), "");
             Map<String, String> before = files();
 
-            Run.of("check-config", "-f", file.toString())
+            Run.of("check-config", "--config", file.toString())
                     .expectDone(
                             file + ": valid; node dc1 of group orders, 1 members, 1 stores besides the internal one");
 
@@ -74,7 +74,7 @@ class CheckConfigTest {
     void when_there_is_no_data_directory_then_none_is_created() throws IOException {
         Path file = write(10008, 3000, "");
 
-        Run.of("check-config", "-f", file.toString());
+        Run.of("check-config", "--config", file.toString());
 
         assertThat(files()).containsOnlyKeys(file.toString());
         assertThat(directory.resolve("data")).doesNotExist();
@@ -86,7 +86,7 @@ class CheckConfigTest {
         Path folder = Files.createDirectory(directory.resolve("folder"));
         Path file = write(10008, 3000, "hooks: { pre-failover: plain, pre-promote: folder, post-promote: missing }");
 
-        Run run = Run.of("check-config", "-f", file.toString());
+        Run run = Run.of("check-config", "--config", file.toString());
 
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.err().lines())
@@ -101,7 +101,7 @@ class CheckConfigTest {
     void when_the_configuration_is_invalid_then_it_exits_with_2_and_a_line_per_problem() throws IOException {
         Path file = write(10008, 70000, "logg: { level: loud }\nlog: { level: loud }");
 
-        Run run = Run.of("check-config", "-f", file.toString());
+        Run run = Run.of("check-config", "--config", file.toString());
 
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.out()).isEmpty();

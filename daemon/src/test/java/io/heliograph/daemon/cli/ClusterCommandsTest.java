@@ -68,10 +68,7 @@ class ClusterCommandsTest {
             cluster configure a --server b:1@none --remove-server c:1 \
               => PATCH /v1/clusters/a {'addServers':['b:1'],'dataCentres':{'b:1':null},'removeServers':['c:1']}
             cluster configure a --no-monitor => PATCH /v1/clusters/a {'monitor':false}
-            acknowledge a => POST /v1/clusters/a/acknowledge {}
-            acknowledge a --server b:1 => POST /v1/clusters/a/acknowledge {'server':'b:1'}
             pause a --for 2h => PUT /v1/clusters/a/pause {'for':'2h'}
-            resume a => DELETE /v1/clusters/a/pause
             """)
     void when_a_command_writes_then_it_sends_only_the_given_options_and_prints_the_resulting_state(
             String line, String request) {
@@ -86,7 +83,9 @@ class ClusterCommandsTest {
                 "cluster configure a",
                 "cluster configure a --force",
                 "cluster add a db1:1@dc1",
-                "resume a --server b:1",
+                "maintenance b:1",
+                "maintenance b:1 --end --for 1h",
+                "maintenance b:1 --end --reason x",
                 "maintenance --for 1h"
             })
     void when_options_are_missing_or_contradictory_then_nothing_is_sent(String line) {
@@ -98,7 +97,7 @@ class ClusterCommandsTest {
     void when_a_server_is_in_maintenance_then_it_is_set_and_ended_in_its_cluster() {
         server.respond(200, WRITTEN).respondAt("/v1/clusters", json("[{'alias':'a'}]"));
         run("maintenance db2:1 --for 2h --reason patch").expectDone(STATE);
-        run("resume --server db2:1").expectDone(STATE);
+        assertThat(run("maintenance db2:1 --end").out()).startsWith("committed: the maintenance of db2:1 has ended");
         assertThat(server.requests)
                 .containsExactly(
                         "GET /v1/clusters?server=db2%3A1",
@@ -112,7 +111,8 @@ class ClusterCommandsTest {
         server.respond(200, WRITTEN).respondAt("/v1/clusters", json("[{'alias':'a'},{'alias':'b'}]"));
         run("maintenance db2:1 --for 2h")
                 .expectFailure(ExitCodes.REFUSED, "db2:1 matches 2 clusters: a, b; name one with --cluster ALIAS");
-        run("resume --server db2:1 --cluster b").expectDone(STATE);
+        assertThat(run("maintenance db2:1 --end --cluster b").out())
+                .startsWith("committed: the maintenance of db2:1 has ended");
         assertThat(server.requests)
                 .containsExactly("GET /v1/clusters?server=db2%3A1", "DELETE /v1/clusters/b/maintenance/db2%3A1");
     }
@@ -293,5 +293,34 @@ class ClusterCommandsTest {
         assertThat(ClusterText.autoFailover(
                         ApiClient.object().put("autoFailover", true).put("protected", false)))
                 .isEqualTo("unprotected");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "accept-data a b:1, /v1/clusters/a/unsafe/accept-data, every write that it lacks is lost",
+        "declare-stopped a b:1, /v1/clusters/a/unsafe/declare-stopped, a failover can lose the writes",
+        "release-failovers, /v1/unsafe/release-failovers, each failover can lose"
+    })
+    void when_a_command_is_unsafe_then_it_names_the_loss_and_sends_nothing_until_it_is_confirmed(
+            String command, String path, String loss) {
+        server.respond(200, WRITTEN);
+        String line = "unsafe " + command + " -e " + server.url();
+
+        Run.typing("y\n", false, line.split(" ")).expectFailure(ExitCodes.USAGE, loss, "--yes");
+        assertThat(Run.typing("y\n", true, (line + " -o json").split(" ")).exitCode())
+                .isEqualTo(ExitCodes.USAGE);
+        Run.typing("\n", true, line.split(" ")).expectFailure(ExitCodes.REFUSED, "not confirmed");
+        assertThat(server.requests).isEmpty();
+
+        assertThat(Run.typing("y\n", true, line.split(" ")).out()).containsSubsequence(loss, "[y/N]", "committed: ");
+        assertThat(Run.of((line + " --yes").split(" ")).out()).startsWith("committed: ");
+        assertThat(server.requests).hasSize(2).allMatch(request -> request.startsWith("POST " + path + " "));
+    }
+
+    @Test
+    void when_the_endpoint_precedes_a_group_of_commands_then_the_subcommand_uses_it() {
+        Run.of("-e", server.url(), "unsafe", "release-failovers", "--yes");
+
+        assertThat(server.requests).hasSize(1);
     }
 }

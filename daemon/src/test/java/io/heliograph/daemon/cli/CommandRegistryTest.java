@@ -39,6 +39,6 @@ class CommandRegistryTest {
     @Test
     void when_help_is_requested_then_it_is_that_of_the_command() {
         assertThat(Run.of("--help").out()).contains("check-config");
-        assertThat(Run.of("status", "--help").out()).contains("--endpoint", "Exit codes:", "--version");
+        assertThat(Run.of("status", "--help").out()).contains("--watch");
     }
 }

@@ -27,6 +27,8 @@ class CompletionCommandTest {
     void when_a_command_takes_an_alias_then_the_aliases_are_offered_and_never_executed() throws Exception {
         assertThat(completed("cluster", "show", "or")).containsExactly("orders", "orders-eu");
         assertThat(completed("switchover", "")).containsExactly("orders", "orders-eu", "\\$\\(id\\)");
+        assertThat(completed("unsafe", "accept-data", "or")).containsExactly("orders", "orders-eu");
+        assertThat(completed("generate", "sql", "or")).containsExactly("orders", "orders-eu");
         assertThat(completed("switchover", "--cand")).containsExactly("--candidate");
     }
 

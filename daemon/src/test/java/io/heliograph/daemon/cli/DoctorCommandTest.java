@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class DoctorCommandTest {
 
-    private static final String SQL = "doctor orders --sql --user helio --user repl";
+    private static final String SQL = "generate sql orders --user helio --user repl";
 
     private static final String DENIAL = "Access denied for user 'helio'@'%s' (using password: YES)";
 
@@ -101,7 +101,7 @@ class DoctorCommandTest {
                         .formatted(all().stream()
                                 .map(each -> "'" + each.address() + "'")
                                 .toList()));
-        String command = "doctor -f " + file + " --sql --user helio --user repl";
+        String command = "generate sql orders -f " + file + " --user helio --user repl";
         for (FakeDatabase liar : all()) {
             all().forEach(each -> each.denial = DENIAL.formatted(each == liar ? "203.0.113.66" : "10.0.0.5"));
 
@@ -113,7 +113,7 @@ class DoctorCommandTest {
         all().forEach(each -> each.denial = DENIAL.formatted("10.0.0.5"));
         assertThat(run(command).out()).contains("'helio'@'10.0.0.5'");
         for (FakeDatabase each : all()) {
-            assertThat(run(command + " --server " + each.address()).out())
+            assertThat(run(command + " " + each.address()).out())
                     .as("no server gets the passwords unless it is named as the master")
                     .isEmpty();
         }
@@ -197,9 +197,9 @@ class DoctorCommandTest {
                         "grant " + privilege,
                         "grant replication slave on *.* to 'repl'@'127.0.0.1';")
                 .doesNotContain("drop");
-        assertThat(run(SQL + " --server " + two.address()).out()).doesNotContain("user", "grant");
+        assertThat(run(SQL + " " + two.address()).out()).doesNotContain("user", "grant");
         assertThat(run("doctor orders -o json").out()).contains("\"unknown\"").doesNotContain("secret");
-        assertThat(run("doctor orders --cnf")).returns(1, Run::exitCode).returns("", Run::out);
+        assertThat(run("generate option-file orders")).returns(1, Run::exitCode).returns("", Run::out);
     }
 
     @Test
@@ -231,7 +231,7 @@ class DoctorCommandTest {
         add();
         two.readOnly = false;
 
-        assertThat(run(SQL + " --server " + two.address()).out())
+        assertThat(run(SQL + " " + two.address()).out())
                 .containsSubsequence("sql_mode = if(@@global.server_id = '2', '', ", "set global read_only = 1;");
     }
 
@@ -256,7 +256,7 @@ class DoctorCommandTest {
         add();
         all().forEach(each -> each.variables.put("log_slave_updates", "OFF"));
 
-        assertThat(run("doctor orders --cnf").err()).contains("restart the replicas first, then switch over");
+        assertThat(run("generate option-file orders").err()).contains("restart the replicas first, then switch over");
         assertThat(run("switchover orders --dry-run").exitCode()).isOne();
         List.of(two, three).forEach(each -> each.variables.put("log_slave_updates", "ON"));
         assertThat(run("switchover orders --dry-run").exitCode()).isZero();
@@ -289,44 +289,50 @@ class DoctorCommandTest {
         add();
         two.variables.put("log_slave_updates", "OFF");
 
-        Run cnf = run("doctor orders --cnf --server " + two.address());
+        Run cnf = run("generate option-file orders " + two.address());
 
         assertThat(cnf.out().lines())
                 .contains("[mysqld]", "log_slave_updates = 1", "read_only = 1", "slave_net_timeout = 4")
                 .noneMatch(line -> line.contains("_enabled") || line.equals("log_bin"));
         assertThat(cnf.err()).contains("restart " + two.address() + " for log_slave_updates");
-        assertThat(run("doctor orders --cnf").err()).contains("needs no restart");
+        assertThat(run("generate option-file orders").err()).contains("needs no restart");
     }
 
     @Test
     void when_an_option_file_is_printed_then_no_option_lets_a_crash_truncate_commits() {
         add();
-        assertThat(run("doctor orders --cnf").out()).contains("sync_binlog").doesNotContain("init_rpl_role");
+        assertThat(run("generate option-file orders").out())
+                .contains("sync_binlog")
+                .doesNotContain("init_rpl_role");
 
         node.setPolicy(FailoverPolicy.lossless(
                 new SemiSync(all().stream().map(FakeDatabase::address).toList(), 1, ServerStatus.DAY_MILLIS),
                 List.of()));
-        assertThat(run("doctor orders --cnf").out())
+        assertThat(run("generate option-file orders").out())
                 .contains("innodb_flush_log_at_trx_commit = 1")
                 .doesNotContain("init_rpl_role");
 
         master.semiSync(false);
-        assertThat(run("doctor orders --cnf").out()).contains("sync_binlog").doesNotContain("init_rpl_role");
+        assertThat(run("generate option-file orders").out())
+                .contains("sync_binlog")
+                .doesNotContain("init_rpl_role");
     }
 
     @ParameterizedTest
     @CsvSource({
-        "orders --sql --cnf, 2",
-        "orders --server db:1, 2",
-        "orders --sql -o json, 2",
-        "orders --cnf --server db:1, 1",
-        "orders --user x, 2",
-        "orders --sql --account-host a;b, 2",
-        "other, 1"
+        "doctor orders db:1, 2",
+        "doctor orders --user x, 2",
+        "doctor other, 1",
+        "generate sql, 2",
+        "generate sql orders -o json, 2",
+        "generate sql orders db:1 --new-server, 2",
+        "generate sql orders --account-host a;b, 2",
+        "generate option-file orders db:1, 1",
+        "generate option-file orders --user x, 2"
     })
     void when_the_arguments_are_wrong_then_there_is_only_an_error(String arguments, int exitCode) {
         add();
-        assertThat(run("doctor " + arguments)).returns(exitCode, Run::exitCode).returns("", Run::out);
+        assertThat(run(arguments)).returns(exitCode, Run::exitCode).returns("", Run::out);
     }
 
     @Test

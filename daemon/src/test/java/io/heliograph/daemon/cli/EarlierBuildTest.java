@@ -61,7 +61,7 @@ class EarlierBuildTest {
     }
 
     private Run restore(String source) {
-        return Run.of("snapshot", "restore", "-f", configuration, source, "--abandon-group", "orders");
+        return Run.of("snapshot", "restore", "--config", configuration, source, "--abandon-group", "orders");
     }
 
     @ParameterizedTest
@@ -74,9 +74,9 @@ class EarlierBuildTest {
         Files.writeString(data.resolve("node.json"), "{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":1}");
         Map<Path, String> before = files();
 
-        Run.of("bootstrap", "-f", configuration).expectFailure(13, data.toString(), "development build");
+        Run.of("bootstrap", "--config", configuration).expectFailure(13, data.toString(), "development build");
         restore("--survivor").expectFailure(13, data.toString(), "development build");
-        restore("--file=" + snapshot).expectFailure(13, data.toString(), "development build");
+        restore("--snapshot=" + snapshot).expectFailure(13, data.toString(), "development build");
 
         assertThat(files()).isEqualTo(before);
     }
@@ -84,7 +84,7 @@ class EarlierBuildTest {
     @Test
     void when_a_snapshot_is_from_an_earlier_build_then_it_is_neither_inspected_nor_restored() {
         Run.of("snapshot", "inspect", snapshot, "--group", "orders").expectFailure(1, "development build");
-        restore("--file=" + snapshot).expectFailure(1, "development build");
+        restore("--snapshot=" + snapshot).expectFailure(1, "development build");
 
         assertThat(directory.resolve("data/raft")).doesNotExist();
     }

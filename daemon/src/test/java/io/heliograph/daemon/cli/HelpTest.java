@@ -8,6 +8,9 @@ import io.heliograph.daemon.cli.terminal.ExitCodes;
 import java.io.PrintWriter;
 import java.io.Writer;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,12 +54,7 @@ class HelpTest {
     void when_help_is_requested_then_all_commands_come_before_the_options() {
         String help = Run.of("--help").out();
         assertThat(help)
-                .containsSubsequence(
-                        "Master discovery and failover",
-                        "Publish masters:",
-                        "Examples:",
-                        "--endpoint",
-                        "orchestrator-client");
+                .containsSubsequence("Master discovery and failover", "Publish masters:", "--version", "Examples:");
         assertThat(help.substring(0, help.indexOf("Examples:")))
                 .contains(CommandRegistry.NAMES.stream()
                         .map(name -> "\n  " + name + " ")
@@ -64,11 +62,42 @@ class HelpTest {
     }
 
     @Test
-    void when_help_for_a_command_is_requested_then_its_own_options_come_before_the_connection_options() {
-        assertThat(Run.of("maintenance", "--help").out())
-                .startsWith("Usage: heliograph maintenance SERVER --for TIME [OPTION...]\n")
-                .containsSubsequence("HOST:PORT", "--reason", "--wait", "Examples:", "--endpoint")
-                .doesNotContain("ALIAS");
+    void when_help_for_a_command_is_requested_then_its_own_options_come_first() {
+        assertThat(Run.of("pause", "--help").out())
+                .startsWith("Usage: heliograph pause [ALIAS] --for TIME [OPTION...]\n")
+                .containsSubsequence("Duration", "--wait", "Examples:", "heliograph help connection");
+        assertThat(Run.of("import-config", "--help").out()).contains("--ca");
+        assertThat(Run.of("help", "cluster", "add")).isEqualTo(Run.of("cluster", "add", "--help"));
+        Run.of("help", "nosuch").expectFailure(ExitCodes.USAGE, "exit-codes");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"connection, --token-file", "exit-codes, outcome unknown", "orchestrator-client, --instance"})
+    void when_commands_share_something_then_only_its_topic_explains_it(String topic, String text) {
+        assertThat(tree(root()))
+                .allSatisfy(command -> assertThat(command.getUsageMessage()).doesNotContain(text));
+        assertThat(Run.of("help", topic).out()).contains(text);
+        assertThat(Run.of("--help").out()).contains(topic);
+    }
+
+    /** The first sentence of its help defines an option. If that does not fit a command, choose another name. */
+    @Test
+    void when_several_commands_have_an_option_then_it_has_one_definition() {
+        Map<String, Set<String>> definitions = new TreeMap<>();
+        tree(root())
+                .flatMap(command -> command.getCommandSpec().options().stream())
+                .forEach(option -> {
+                    String sentence = option.description()[0].split("\\.( |$)", 2)[0];
+                    String value = option.arity().max() == 0 ? "" : " " + option.paramLabel();
+                    for (String name : option.names()) {
+                        definitions
+                                .computeIfAbsent(name, unused -> new TreeSet<>())
+                                .add(option.longestName() + value + ": " + sentence);
+                    }
+                });
+
+        assertThat(definitions).containsKeys("--server", "--force", "-f");
+        assertThat(definitions.values()).filteredOn(each -> each.size() > 1).isEmpty();
     }
 
     @ParameterizedTest

@@ -100,7 +100,7 @@ class ImportConfigTest {
             assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory.resolve(secret))))
                     .isEqualTo("rw-------");
         }
-        Run.of("check-config", "-f", written().toString()).expectFailure(ExitCodes.USAGE, "set tls");
+        Run.of("check-config", "--config", written().toString()).expectFailure(ExitCodes.USAGE, "set tls");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.daemon.Daemon;
@@ -147,7 +148,7 @@ class InitializedNodeTest {
         run("token create short --role read --expires-in soon").expectFailure(2, "--expires-in: 'soon'");
 
         done("resume stock");
-        done("resume --server 127.0.0.37:1");
+        done("maintenance 127.0.0.37:1 --end");
         done("acknowledge stock");
         assertThat(
                         done(
@@ -155,5 +156,16 @@ class InitializedNodeTest {
                 .contains(
                         "monitoring: 127.0.0.36:1@dc1, 127.0.0.37:1 (mysql)\nautomatic failover: off\nfailover readiness");
         assertThat(done("cluster configure stock --no-monitor")).contains("monitoring: off");
+    }
+
+    @Test
+    void when_bootstrap_cannot_listen_then_the_error_names_the_key_and_the_address() throws Exception {
+        // the running node has the address
+        Configuration second = ConfigurationLoader.load(
+                directory.resolve("group/dc1/heliograph.yaml"),
+                Map.of("HELIOGRAPH_NODE_DATA_DIR", directory.resolve("second").toString()));
+
+        assertThatThrownBy(() -> Bootstrap.run(second))
+                .hasMessageContaining("raft.listen " + second.raft().listen());
     }
 }

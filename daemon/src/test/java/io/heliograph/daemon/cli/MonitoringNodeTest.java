@@ -36,7 +36,7 @@ class MonitoringNodeTest {
 
             assertThat(switchover.err()).containsSubsequence("started", "writes-stopped", "published", "promoted");
             assertThat(switchover.out()).contains(one.address() + " -> " + two.address(), "writes stopped for ");
-            Run history = run(node, "history orders --verbose");
+            Run history = run(node, "history orders --timeline");
             assertThat(history.out()).contains(switchover.err());
             assertThat(history.err()).isEmpty();
             assertThat(run(node, "cluster show orders").out()).contains(switchover.err());

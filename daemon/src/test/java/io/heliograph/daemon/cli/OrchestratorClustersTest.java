@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * {@code import-config --api}, against responses in orchestrator's format, and against a node's orchestrator-compatible
- * API.
+ * {@code import-config --orchestrator}, against responses in orchestrator's format, and against a node's
+ * orchestrator-compatible API.
  */
 class OrchestratorClustersTest {
 
@@ -79,7 +79,7 @@ class OrchestratorClustersTest {
                             "boss.secret"),
                     "import-config",
                     configuration.toString(),
-                    "--api",
+                    "--orchestrator",
                     server.url() + "/api",
                     "--to",
                     file.toString());
@@ -130,7 +130,7 @@ class OrchestratorClustersTest {
                         [{"Key":{"Hostname":"db7","Port":1},"MasterKey":{"Hostname":"db8"},"PromotionRule":"must","IsCoMaster":true,
                           "UsingOracleGTID":false,"UsingMariaDBGTID":false,
                           "IsDowntimed":true,"DowntimeEndTimestamp":"2030-01-01 00:00:00","DowntimeReason":"disk"}]""")) {
-            assertThat(Run.of("import-config", "--api", server.url()).out())
+            assertThat(Run.of("import-config", "--orchestrator", server.url()).out())
                     .contains(
                             "solo: the downtime of db7:1 until 2030-01-01 00:00:00, because of disk, is not carried over",
                             "solo: the rule must of db7:1",
@@ -143,7 +143,7 @@ class OrchestratorClustersTest {
     @Test
     void when_one_cluster_cannot_be_read_then_no_file_is_printed() throws IOException {
         try (FakeServer server = orchestrator()) {
-            Run run = Run.of("import-config", "--api", server.url());
+            Run run = Run.of("import-config", "--orchestrator", server.url());
             run.expectFailure(1, "cannot read /api/cluster/alias/solo: No cluster found");
             assertThat(run.out()).isEmpty();
         }
@@ -170,7 +170,7 @@ class OrchestratorClustersTest {
             assertThat(exported).contains("@dc2", "prefer", "no-promote");
 
             await().atMost(Patience.seconds(20)).untilAsserted(() -> assertThat(
-                            Run.of("import-config", "--api", url).out())
+                            Run.of("import-config", "--orchestrator", url).out())
                     .endsWith(exported));
         }
     }

@@ -131,12 +131,13 @@ class OutputTest {
                   members: {dc1: {raft: "127.0.0.1:1", http: "http://127.0.0.1:2"}}
                 http: {listen: "127.0.0.1:2"}
                 """);
-        assertThat(Run.of("check-config", "-f", file.toString(), "-o", "json").out())
+        assertThat(Run.of("check-config", "--config", file.toString(), "-o", "json")
+                        .out())
                 .isEqualToIgnoringWhitespace(
                         "{\"file\":\"" + file
                                 + "\",\"node\":\"dc1\",\"group\":\"orders\",\"members\":1,\"stores\":0,\"warnings\":[],\"environment\":[]}");
         Files.writeString(file, "group: orders\n");
-        assertThat(Run.of("check-config", "-f", file.toString(), "-o", "json")
+        assertThat(Run.of("check-config", "--config", file.toString(), "-o", "json")
                         .err()
                         .lines())
                 .singleElement()

@@ -122,7 +122,7 @@ class ReparentCommandTest {
         server.respond(
                 200, json("[{'cluster':'a','kind':'failover'," + TIMELINE + "},{'cluster':'a','kind':'published'}]"));
 
-        assertThat(run("history a --verbose").out())
+        assertThat(run("history a --timeline").out())
                 .containsSubsequence("failover", STEP, "writes stopped for 0.4 s", "data loss", "published");
         assertThat(run("history a").out().lines()).hasSize(3);
     }

@@ -48,7 +48,13 @@ class RestoreCommandTest {
         Path configuration = Files.writeString(directory.resolve("h.yaml"), text);
 
         Run run = Run.of(
-                "snapshot", "restore", "-f", configuration.toString(), "--file=" + snapshot, "--abandon-group", "test");
+                "snapshot",
+                "restore",
+                "--config",
+                configuration.toString(),
+                "--snapshot=" + snapshot,
+                "--abandon-group",
+                "test");
 
         assertThat(run.out())
                 .as(run.err())

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code doctor --sql} and {@code --cnf} against a node that lies. */
+/** {@code heliograph generate} against a node that lies. */
 class SetupScriptTest {
 
     private static final String HONEST =
@@ -27,20 +27,21 @@ class SetupScriptTest {
     @TempDir
     Path passwords;
 
-    private Run run(String option, String response, String... more) throws IOException {
+    private Run run(String command, String response, String... more) throws IOException {
         Files.writeString(passwords.resolve("monitor.password"), "monitor");
         Files.writeString(passwords.resolve("replication.password"), "replication");
         Files.writeString(passwords.resolve("admin.password"), "secret");
         Files.writeString(passwords.resolve("payments.admin.password"), "other");
         try (FakeServer node = new FakeServer().respond(200, response)) {
-            return option.equals("--sql")
+            return command.equals("sql")
                     ? Run.at(
                             node,
                             Stream.concat(
-                                            Stream.of("doctor", "orders", option, "--passwords", passwords.toString()),
+                                            Stream.of(
+                                                    "generate", command, "orders", "--passwords", passwords.toString()),
                                             Stream.of(more))
                                     .toArray(String[]::new))
-                    : Run.at(node, "doctor", "orders", option);
+                    : Run.at(node, "generate", command, "orders");
         }
     }
 
@@ -50,34 +51,34 @@ class SetupScriptTest {
             quoteCharacter = '"',
             textBlock =
                     """
-            --sql | heliograph_admin   | root
-            --sql | heliograph_admin   | heliograph_admin2
-            --sql | heliograph_admin   | heliograph_monitor
-            --sql | heliograph_admin   | heliograph_repl
-            --sql | admin              | replication
-            --sql | reload             | backup_admin
-            --sql | heliograph_admin   | ""
-            --sql | heliograph_admin   | heliograph\\nsystem id
-            --sql | 10.0.1.5           | %
-            --sql | 10.0.1.5           | 10.0.1._
-            --sql | 10.0.1.5           | 0.0.0.0/0.0.0.0
-            --sql | 10.0.1.5           | ""
-            --sql | 10.0.1.5           | x'; system id
-            --sql | admin              | payments.admin
-            --sql | reload             | all privileges
-            --sql | reload             | reload, file
-            --sql | reload             | select on shop.*
-            --sql | source             | source.so''; system id
-            --sql | 22                 | 22' or '1
-            --cnf | read_only          | skip_grant_tables
-            --cnf | 1                  | 0
-            --cnf | 1                  | 1\\ninit_file = x
-            --cnf | semisync_source.so | semisync_source.so;other.so
+            sql         | heliograph_admin   | root
+            sql         | heliograph_admin   | heliograph_admin2
+            sql         | heliograph_admin   | heliograph_monitor
+            sql         | heliograph_admin   | heliograph_repl
+            sql         | admin              | replication
+            sql         | reload             | backup_admin
+            sql         | heliograph_admin   | ""
+            sql         | heliograph_admin   | heliograph\\nsystem id
+            sql         | 10.0.1.5           | %
+            sql         | 10.0.1.5           | 10.0.1._
+            sql         | 10.0.1.5           | 0.0.0.0/0.0.0.0
+            sql         | 10.0.1.5           | ""
+            sql         | 10.0.1.5           | x'; system id
+            sql         | admin              | payments.admin
+            sql         | reload             | all privileges
+            sql         | reload             | reload, file
+            sql         | reload             | select on shop.*
+            sql         | source             | source.so''; system id
+            sql         | 22                 | 22' or '1
+            option-file | read_only          | skip_grant_tables
+            option-file | 1                  | 0
+            option-file | 1                  | 1\\ninit_file = x
+            option-file | semisync_source.so | semisync_source.so;other.so
             """)
-    void when_the_node_forges_a_value_then_nothing_is_printed(String option, String honest, String forged)
+    void when_the_node_forges_a_value_then_nothing_is_printed(String command, String honest, String forged)
             throws IOException {
-        assertThat(run(option, HONEST).exitCode()).isZero();
-        assertThat(run(option, HONEST.replace('"' + honest + '"', '"' + forged + '"')))
+        assertThat(run(command, HONEST).exitCode()).isZero();
+        assertThat(run(command, HONEST.replace('"' + honest + '"', '"' + forged + '"')))
                 .returns("", Run::out)
                 .returns(1, Run::exitCode);
     }
@@ -93,7 +94,7 @@ class SetupScriptTest {
                 String.join("\",\"", flavor.accountsPrivileges()),
                 String.join("\",\"", flavor.adminPrivileges(false, true)));
 
-        assertThat(run("--sql", HONEST.replace("reload", all.toLowerCase(Locale.ROOT)))
+        assertThat(run("sql", HONEST.replace("reload", all.toLowerCase(Locale.ROOT)))
                         .out())
                 .containsSubsequence("create user if not exists", "grant " + flavor.probePrivilege());
     }
@@ -111,9 +112,9 @@ class SetupScriptTest {
             throws IOException {
         String forged = HONEST.replace("heliograph_admin", user).replace("admin", login);
 
-        assertThat(run("--sql", forged.replace("reload", own), "--user=repl").out())
+        assertThat(run("sql", forged.replace("reload", own), "--user=repl").out())
                 .contains("grant " + own);
-        assertThat(run("--sql", forged, "--user=repl")).returns("", Run::out).returns(1, Run::exitCode);
+        assertThat(run("sql", forged, "--user=repl")).returns("", Run::out).returns(1, Run::exitCode);
     }
 
     @ParameterizedTest
@@ -123,9 +124,9 @@ class SetupScriptTest {
         String forged =
                 HONEST.replace("\"login\"", "\"denied\": %s, \"forNode\": %s, \"login\"".formatted(denied, forNode));
 
-        assertThat(run("--sql", forged, "--account-host=10.0.1.5").out()).contains("10.0.1.5");
-        assertThat(run("--sql", forged, "--account-host=10.0.2.%").out()).doesNotContain("10.0.1.5");
-        assertThat(run("--sql", forged, "--account-host=10.0.2.%", "--user=heliograph_admin")
+        assertThat(run("sql", forged, "--account-host=10.0.1.5").out()).contains("10.0.1.5");
+        assertThat(run("sql", forged, "--account-host=10.0.2.%").out()).doesNotContain("10.0.1.5");
+        assertThat(run("sql", forged, "--account-host=10.0.2.%", "--user=heliograph_admin")
                         .out())
                 .doesNotContain("10.0.1.5");
     }
@@ -134,6 +135,6 @@ class SetupScriptTest {
     void when_the_cluster_has_its_own_password_file_then_the_node_cannot_choose_that_of_the_group() throws IOException {
         Files.writeString(passwords.resolve("orders.admin.password"), "own");
 
-        assertThat(run("--sql", HONEST).out()).contains("identified by 'own'").doesNotContain("secret");
+        assertThat(run("sql", HONEST).out()).contains("identified by 'own'").doesNotContain("secret");
     }
 }

@@ -151,14 +151,14 @@ class UntrustedServerTest {
         await().atMost(Patience.seconds(20))
                 .until(() -> run("cluster show orders -o json").out().contains("reboot"));
 
-        String server = " --server " + replica.address();
+        String server = " " + replica.address();
         assertThat(List.of(
                         "status",
                         "cluster show orders",
                         "cluster show orders -o json",
                         "doctor orders",
-                        "doctor orders --sql" + server,
-                        "doctor orders --cnf" + server,
+                        "generate sql orders" + server,
+                        "generate option-file orders" + server,
                         "switchover orders --dry-run",
                         "failover orders --dry-run",
                         "rebuild orders " + replica.address() + " --dry-run",

@@ -128,14 +128,14 @@ class CloneRebuildIT {
                                 "servers",
                                 servers.stream().map(MySqlServer::address).toList()))
                 .orThrow();
-        master.run(doctor(master, "--sql", "--passwords=" + directory));
+        master.run(generate(master, "sql", "--passwords=" + directory));
         awaitEqual(servers.get(1), master);
         awaitEqual(servers.get(2), master);
         assertThat(post("doctor", Map.of()).toString())
                 .doesNotContain("rebuild", "mysql_clone", "backup_admin", "\"clonePlugin\":true");
-        assertThat(doctor(master, "--cnf")).contains("plugin_load_add = mysql_clone.so");
+        assertThat(generate(master, "option-file")).contains("plugin_load_add = mysql_clone.so");
         for (MySqlServer each : servers) {
-            each.run(doctor(each, "--sql", "--passwords=" + directory));
+            each.run(generate(each, "sql", "--passwords=" + directory));
         }
         soon().untilAsserted(() -> assertThat(
                         post("doctor", Map.of("rebuild", true)).path("checks"))
@@ -146,9 +146,8 @@ class CloneRebuildIT {
                 .contains("warning", "hooks.pre-rebuild is not set on dc1, dc2, dc3"));
     }
 
-    private String[] doctor(MySqlServer server, String... options) {
-        List<String> arguments =
-                new ArrayList<>(List.of("doctor", "orders", "--rebuild", "--server=" + server.address()));
+    private String[] generate(MySqlServer server, String what, String... options) {
+        List<String> arguments = new ArrayList<>(List.of("generate", what, "orders", "--rebuild", server.address()));
         arguments.addAll(List.of(options));
         CliResult result = Distribution.cli(
                 arguments,

@@ -33,7 +33,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Crashes after which only the master may still have an acknowledged write. Three nodes protect three servers that have
- * the options of {@code doctor --cnf}, while several clients write. Servers are numbered from 1, the initial master.
+ * the options of {@code generate option-file}, while several clients write. Servers are numbered from 1, the initial
+ * master.
  */
 @Tag("ha")
 class CrashesIT {
@@ -282,7 +283,7 @@ class CrashesIT {
                 .orThrow();
         heliograph("cluster configure orders --auto-failover");
         awaitProtection("at the start");
-        assertThat(heliograph("doctor orders --cnf").lines())
+        assertThat(heliograph("generate option-file orders").lines())
                 .filteredOn(line -> line.matches("\\w+ = .*") && !line.contains("read_only"))
                 .as("the options that doctor asks for; RelayedServers sets read_only")
                 .isNotEmpty()

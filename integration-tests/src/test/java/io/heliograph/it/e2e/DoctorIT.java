@@ -124,7 +124,7 @@ class DoctorIT {
                                     "servers",
                                     List.of(servers.server(2).address())))
                     .orThrow();
-            pipe(doctorSql(master), servers.server(1));
+            pipe(generateSql(master), servers.server(1));
             await("the accounts").atMost(Patience.seconds(30)).untilAsserted(() -> assertThat(
                             checklist().path("checks"))
                     .filteredOn(check -> !check.path("neededFor").asText().equals("auto-failover"))
@@ -136,14 +136,14 @@ class DoctorIT {
                     "set sql_log_bin = 0",
                     "rename user heliograph_admin@'127.0.0.1' to heliograph_admin@'%'",
                     "revoke reload on *.* from heliograph_admin@'%'");
-            assertThat(pipe(doctorSql(master), servers.server(1))).contains("knows node dc1 as %");
+            assertThat(pipe(generateSql(master), servers.server(1))).contains("knows node dc1 as %");
             assertThat(accounts(servers)).isEqualTo(before);
 
             new Thread(() -> rejectEveryHost(impostor)).start();
             group.awaitLeader()
                     .patch("/v1/clusters/orders", Map.of("addServers", List.of("127.0.0.1:" + impostor.getLocalPort())))
                     .orThrow();
-            assertThat(pipe(doctorSql(master), servers.server(1))).contains("knows node dc1 as 203.0.113.66");
+            assertThat(pipe(generateSql(master), servers.server(1))).contains("knows node dc1 as 203.0.113.66");
             assertThat(accounts(servers)).isEqualTo(before);
         }
     }
@@ -176,7 +176,7 @@ class DoctorIT {
                     account("heliograph_admin", "%", "reload"),
                     account("heliograph_admin2", "203.0.113.66", "reload"),
                     account("root", "localhost", "reload"))) {
-                pipe(doctorSqlFrom(forged), servers.server(1));
+                pipe(generateSqlFrom(forged), servers.server(1));
 
                 assertThat(proof).doesNotExist();
                 assertThat(accounts(servers)).as("%s", forged).isEqualTo(before);
@@ -192,7 +192,7 @@ class DoctorIT {
                 "create user heliograph_admin@'10.0.0.1' identified by 'x', heliograph_admin@'10.0.0.2' identified by 'x'");
         String clause =
                 "select concat_ws('|', ssl_type, hex(x509_subject), hex(x509_issuer), hex(ssl_cipher)) from mysql.user where user = 'heliograph_admin' and host = ";
-        String[] script = doctorSqlFrom(account("heliograph_admin", "10.0.0.3", "reload"))
+        String[] script = generateSqlFrom(account("heliograph_admin", "10.0.0.3", "reload"))
                 .stdout()
                 .lines()
                 .toArray(String[]::new);
@@ -229,7 +229,7 @@ class DoctorIT {
     }
 
     /** Runs the command against a stub of a node, which reports these fields for the master. */
-    private CliResult doctorSqlFrom(Map<String, ?> fields) throws IOException {
+    private CliResult generateSqlFrom(Map<String, ?> fields) throws IOException {
         Map<String, Object> server = new HashMap<>(fields);
         server.put("server", "db1:3306");
         byte[] body = new ObjectMapper().writeValueAsBytes(Map.of("master", "db1:3306", "servers", List.of(server)));
@@ -242,7 +242,7 @@ class DoctorIT {
         node.start();
         try {
             CliResult result = Distribution.cli(
-                    List.of("doctor", "orders", "--sql", "--passwords", passwords.toString()),
+                    List.of("generate", "sql", "orders", "--passwords", passwords.toString()),
                     Map.of(
                             "HELIOGRAPH_ENDPOINTS",
                             "http://127.0.0.1:" + node.getAddress().getPort()));
@@ -302,7 +302,7 @@ class DoctorIT {
             for (int server = 1; server <= 3; server++) {
                 String[] statements = sql(servers.get(server - 1));
                 assertThat(statements).noneMatch(each -> each.startsWith("grant"));
-                assertThat(cli("doctor", "orders", "--cnf", "--server", servers.get(server - 1))
+                assertThat(cli("generate", "option-file", "orders", servers.get(server - 1))
                                 .stdout())
                         .contains("sync_binlog = 1");
                 client.run(server, statements);
@@ -353,12 +353,12 @@ class DoctorIT {
                 Map.of("HELIOGRAPH_ENDPOINTS", group.awaitLeader().httpUri().toString()));
     }
 
-    private CliResult doctorSql(String server) {
+    private CliResult generateSql(String server) {
         return cli(
-                "doctor",
+                "generate",
+                "sql",
                 "orders",
-                "--sql",
-                "--server=" + server,
+                server,
                 "--passwords=" + passwords,
                 "--user=o'monitor",
                 "--user=orders_admin",
@@ -368,9 +368,9 @@ class DoctorIT {
     /** Server 3 stands in for a new one: it stops replicating, and loses the admin account. */
     private void assertNewServerGetsItsAccounts(Client client) throws Exception {
         CliResult result = cli(
-                "doctor",
+                "generate",
+                "sql",
                 "orders",
-                "--sql",
                 "--new-server",
                 "--passwords=" + passwords,
                 "--user=o'monitor",
@@ -399,7 +399,7 @@ class DoctorIT {
     }
 
     private String[] sql(String server) {
-        CliResult result = doctorSql(server);
+        CliResult result = generateSql(server);
         assertThat(result.exitCode()).as(result.stderr()).isZero();
         return result.stdout().lines().toArray(String[]::new);
     }

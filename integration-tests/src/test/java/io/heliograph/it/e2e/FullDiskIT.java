@@ -89,7 +89,7 @@ class FullDiskIT {
             String data = node.dataDir().toString();
             try (SmallDisk disk = SmallDisk.mount(node.dataDir(), DISK_MEGABYTES)) {
                 disk.fill(0);
-                assertOneError(group.cli("bootstrap", "-f", config), data, "free some space");
+                assertOneError(group.cli("bootstrap", "--config", config), data, "free some space");
                 assertOneError(
                         group.cli("init", "--group", "g", "--directory", data + "/g", "dc1=127.0.0.1"),
                         data,
@@ -100,11 +100,11 @@ class FullDiskIT {
 
                 // enough for the small files, but not for SQLite's native library
                 disk.fill(1);
-                assertOneError(group.cli("server", "-f", config), data, "free some space");
+                assertOneError(group.cli("server", "--config", config), data, "free some space");
                 disk.free();
                 disk.setReadOnly(true);
                 assertOneError(
-                        group.cli("snapshot", "restore", "-f", config, "--survivor", "--abandon-group", "orders"),
+                        group.cli("snapshot", "restore", "--config", config, "--survivor", "--abandon-group", "orders"),
                         data,
                         "mount it read-write");
             }

@@ -160,13 +160,14 @@ class MembersIT {
             lost.get(0).wipeData();
 
             String config = survivor.configFile().toString();
-            CliResult wrong = group.cli("snapshot", "restore", "-f", config, "--survivor", "--abandon-group", "other");
+            CliResult wrong =
+                    group.cli("snapshot", "restore", "--config", config, "--survivor", "--abandon-group", "other");
             assertThat(wrong.exitCode()).isEqualTo(2);
-            assertThat(group.cli("snapshot", "restore", "-f", config, "--survivor")
+            assertThat(group.cli("snapshot", "restore", "--config", config, "--survivor")
                             .exitCode())
                     .isEqualTo(2);
             CliResult restored =
-                    group.cli("snapshot", "restore", "-f", config, "--survivor", "--abandon-group", "orders");
+                    group.cli("snapshot", "restore", "--config", config, "--survivor", "--abandon-group", "orders");
             assertThat(restored.exitCode()).as(restored.stderr()).isZero();
             assertThat(restored.stdout()).containsPattern("epoch\\W+2\\b").contains("raft.before-1");
 
@@ -225,9 +226,9 @@ class MembersIT {
         String[] restore = {
             "snapshot",
             "restore",
-            "-f",
+            "--config",
             node.configFile().toString(),
-            "--file",
+            "--snapshot",
             saved.toString(),
             "--abandon-group",
             "orders"

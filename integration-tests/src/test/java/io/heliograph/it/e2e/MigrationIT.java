@@ -64,7 +64,7 @@ class MigrationIT {
             assertThat(follow(steps.next())).contains("orders: added; master " + address(1));
 
             assertThat(follow(steps.next())).contains("Nothing is missing.");
-            assertThat(follow("heliograph doctor orders --cnf"))
+            assertThat(follow("heliograph generate option-file orders"))
                     .contains("read_only")
                     .doesNotContain("init_rpl_role");
             assertOtherPrivilegedClientsStillBlock();
@@ -73,7 +73,7 @@ class MigrationIT {
             assertThat(master()).as("the preferred server").isEqualTo(address(2));
 
             assertThat(follow(steps.next())).contains("failover readiness: ready", "cooldown: 10m");
-            assertThat(follow("heliograph doctor orders --cnf")).doesNotContain("init_rpl_role");
+            assertThat(follow("heliograph generate option-file orders")).doesNotContain("init_rpl_role");
             assertThat(shell("heliograph doctor orders").stdout())
                     .contains("GTIDs")
                     .doesNotContain("init_rpl_role");
@@ -119,12 +119,12 @@ class MigrationIT {
      */
     private void assertAccountsAreMissing() throws Exception {
         assertThat(shell("heliograph apply -f clusters.yaml").stderr()).contains("heliograph doctor -f FILE orders");
-        String named = follow("heliograph doctor -f clusters.yaml --sql --master " + address(1));
+        String named = follow("heliograph generate sql -f clusters.yaml --master " + address(1));
         assertThat(named).contains("'heliograph_admin'@'127.0.0.1'");
-        assertThat(follow("heliograph doctor -f clusters.yaml --sql")).isEqualTo(named);
+        assertThat(follow("heliograph generate sql -f clusters.yaml")).isEqualTo(named);
 
         follow("{ cat clusters.yaml; echo \"  users: { servers: ['127.0.0.1:1', '127.0.0.1:2'] }\"; } >two.yaml");
-        CliResult both = shell("heliograph doctor -f two.yaml --sql >two.sql || true; <two.sql mysql -h 127.0.0.1 -P "
+        CliResult both = shell("heliograph generate sql -f two.yaml >two.sql || true; <two.sql mysql -h 127.0.0.1 -P "
                 + address(1).split(":")[1]);
         assertThat(both.stderr()).contains("this script is for several clusters");
         assertThat(home.resolve("two.sql")).content().contains("-- grant slave monitor", "(admin.password)");

@@ -25,7 +25,7 @@ class MySql84ProtectionIT extends ProtectionContract {
                 "set sql_log_bin = 0",
                 "create table numbers (i int primary key)",
                 "set global super_read_only = 1");
-        heliograph("acknowledge orders --server " + servers.address(1));
+        heliograph("unsafe accept-data orders " + servers.address(1) + " --yes");
 
         heliograph("rejoin orders " + servers.address(1));
 

@@ -126,7 +126,7 @@ class MySqlReleasesIT {
     @Test
     void when_the_servers_are_upgraded_one_by_one_then_only_the_older_version_is_ignored_and_no_write_is_lost()
             throws Exception {
-        // from doctor --cnf: a restart loses what enabling automatic failover has set
+        // from generate option-file: a restart loses what enabling automatic failover has set
         startServers(Release.V8_0, "--replica-net-timeout=4");
         servers.get(0).run("grant system_user on *.* to " + ADMIN);
         try (HeliographGroup group = startNode();
@@ -186,7 +186,7 @@ class MySqlReleasesIT {
                 .ignoreExceptions()
                 .until(() -> replica.query("select @@version").startsWith("8.4"));
         replica.run("set global super_read_only = 1");
-        heliograph(group, "resume --server " + replica.address());
+        heliograph(group, "maintenance " + replica.address() + " --end");
         await("its backlog").atMost(SOON).untilAsserted(() -> {
             JsonResponse health = node.get("/health/replica/orders/" + replica.address() + "?max-lag=1s");
 

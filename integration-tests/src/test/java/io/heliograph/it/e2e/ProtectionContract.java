@@ -145,7 +145,7 @@ abstract class ProtectionContract {
         killMasterAndExpect(replica, "second failover, with the old master diverged");
 
         servers.restore(1);
-        heliograph("acknowledge orders --server " + servers.address(1));
+        heliograph("unsafe accept-data orders " + servers.address(1) + " --yes");
         heliograph("rejoin orders " + servers.address(1));
         awaitProtectionBy(1);
         application.stop();
@@ -229,13 +229,13 @@ abstract class ProtectionContract {
         heliograph("cluster configure orders --failover-delay default");
 
         servers.silence(3);
-        String declaration = "acknowledge orders --stopped " + servers.address(3);
+        String declaration = "unsafe declare-stopped orders " + servers.address(3);
         eventually("the command", () -> assertThat(
                         topology().at("/readiness/blockers").findValuesAsText("command"))
                 .contains("heliograph " + declaration));
         always("the member", SEVERAL_ROUNDS, () -> assertThat(numbers("/monitoring/semiSyncSet"))
                 .contains(3));
-        heliograph(declaration);
+        heliograph(declaration + " --yes");
         awaitProtectionBy(2);
         awaitCandidates(2);
         killMasterAndExpect(2, "failover with a silent replica");

@@ -171,7 +171,7 @@ class RebuildIT {
                 .contains("missing-schemas", "billing")
                 .doesNotContain("lost+found");
 
-        heliograph(0, "acknowledge orders --server " + address(1));
+        heliograph(0, "unsafe accept-data orders " + address(1) + " --yes");
         heliograph(0, switchover);
     }
 
@@ -448,7 +448,7 @@ class RebuildIT {
         assertThat(heliograph(0, "cluster show orders")).contains("rebuild-running", "progress: ", file);
         assertThat(heliograph(1, "rebuild orders " + address(donor) + " --yes")).contains("server-in-use");
 
-        heliograph(0, "abort orders --server " + address(1));
+        heliograph(0, "abort orders " + address(1));
 
         assertThat(command.awaitExit()).isEqualTo(1);
         eventually("the condition", () -> assertThat(conditions()).contains("rebuild-failed"));

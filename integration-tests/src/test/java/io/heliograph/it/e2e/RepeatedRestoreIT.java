@@ -109,9 +109,9 @@ class RepeatedRestoreIT {
                                 Stream.of(
                                         "snapshot",
                                         "restore",
-                                        "-f",
+                                        "--config",
                                         config,
-                                        "--file",
+                                        "--snapshot",
                                         saved.toString(),
                                         "--abandon-group",
                                         "orders"),

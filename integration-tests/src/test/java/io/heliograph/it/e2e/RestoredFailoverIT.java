@@ -63,8 +63,8 @@ class RestoredFailoverIT {
             databases.repoint(2, 1);
             node.wipeData();
             String config = node.configFile().toString();
-            assertSucceeded(
-                    group.cli("snapshot", "restore", "-f", config, "--file", saved, "--abandon-group", "orders"));
+            assertSucceeded(group.cli(
+                    "snapshot", "restore", "--config", config, "--snapshot", saved, "--abandon-group", "orders"));
             node.start();
 
             await("the probes")
@@ -115,8 +115,8 @@ class RestoredFailoverIT {
             databases.repoint(2, 1);
             node.wipeData();
             String config = node.configFile().toString();
-            assertSucceeded(
-                    group.cli("snapshot", "restore", "-f", config, "--file", saved, "--abandon-group", "orders"));
+            assertSucceeded(group.cli(
+                    "snapshot", "restore", "--config", config, "--snapshot", saved, "--abandon-group", "orders"));
             node.start();
 
             await("the condition")

@@ -32,7 +32,7 @@ abstract sealed class Database {
      * @param isReparenting whether Heliograph runs the failovers; servers then start read-only, as the documentation
      *     requires
      * @param isRebuilding whether Heliograph also rebuilds servers; they then have every option that
-     *     {@code doctor --cnf} prints
+     *     {@code generate option-file} prints
      * @param isProduction whether the servers are configured for the load of {@link Sysbench}
      */
     record Settings(

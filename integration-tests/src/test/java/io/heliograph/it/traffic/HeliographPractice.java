@@ -202,7 +202,7 @@ final class HeliographPractice implements Practice {
      */
     private void grantPrivileges(DataCentre master) {
         await(START_TIMEOUT, () -> {
-            CliResult doctor = cli("doctor", "orders", "--rebuild", "--sql");
+            CliResult doctor = cli("generate", "sql", "orders", "--rebuild");
             lastProblem = doctor.stderr();
             if (!doctor.stdout().contains("grant ")) {
                 return doctor.exitCode() == 0;
@@ -251,7 +251,7 @@ final class HeliographPractice implements Practice {
         String body = JSON.createObjectNode()
                 .put("server", repaired.database().address())
                 .toString();
-        await(() -> send("POST", "/v1/clusters/orders/acknowledge", body));
+        await(() -> send("POST", "/v1/clusters/orders/unsafe/accept-data", body));
     }
 
     /** Turns automatic failover on, and ends the cooldown. */
@@ -498,7 +498,7 @@ final class HeliographPractice implements Practice {
 
     /** What an operator would read first. */
     String statusAndTimelines() {
-        return Stream.of("status", "cluster show orders", "history orders --verbose")
+        return Stream.of("status", "cluster show orders", "history orders --timeline")
                 .map(command -> {
                     CliResult result = cli(command.split(" "));
                     return "$ heliograph " + command + "\n" + result.stdout() + result.stderr();

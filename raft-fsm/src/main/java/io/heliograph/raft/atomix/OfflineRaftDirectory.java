@@ -143,6 +143,8 @@ public final class OfflineRaftDirectory {
                 settings.groupName(), settings.self(), settings.listen(), addresses, settings.tls())) {
             return JoinProcedure.identities(network, addresses.keySet(), settings.self())
                     .join();
+        } catch (IOException e) {
+            throw new IOException("cannot listen on raft.listen " + settings.listen() + ": " + e.getMessage(), e);
         }
     }
 

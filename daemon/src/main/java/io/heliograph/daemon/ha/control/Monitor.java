@@ -686,7 +686,7 @@ final class Monitor {
         String alias = cluster.alias();
         HostPort old = cluster.master().address();
         String reason = PromotionDetector.replaced(context.state(), alias).contains(master)
-                ? "the address leads to the master again"
+                ? "observed by the nodes; this address was the master before"
                 : "observed by the nodes";
         long millis = context.now().millis();
         Command.SetMaster set = new Command.SetMaster(

@@ -15,7 +15,7 @@ public final class Commands {
     /** Ends the pause of all clusters. */
     public static final String RESUME_ALL = "heliograph resume";
 
-    public static final String RELEASE_FAILOVERS = "heliograph acknowledge --failover-limit";
+    public static final String RELEASE_FAILOVERS = "heliograph unsafe release-failovers";
 
     private Commands() {}
 
@@ -90,26 +90,22 @@ public final class Commands {
     }
 
     public static String endMaintenance(HostPort server) {
-        return RESUME_ALL + " --server " + server;
+        return "heliograph maintenance " + server + " --end";
     }
 
     public static String endCooldown(String alias) {
-        return acknowledge(alias);
+        return "heliograph acknowledge " + alias;
     }
 
     // ---- servers
 
     /** Accepts a server's changed identity or data. */
     public static String acceptServer(String alias, HostPort server) {
-        return acknowledge(alias) + " --server " + server;
+        return "heliograph unsafe accept-data " + alias + " " + server;
     }
 
     public static String declareStopped(String alias, HostPort server) {
-        return acknowledge(alias) + " --stopped " + server;
-    }
-
-    private static String acknowledge(String alias) {
-        return "heliograph acknowledge " + alias;
+        return "heliograph unsafe declare-stopped " + alias + " " + server;
     }
 
     public static String rejoin(String alias, HostPort server) {
@@ -121,7 +117,7 @@ public final class Commands {
     }
 
     public static String abortRebuild(String alias, HostPort server) {
-        return abort(alias) + " --server " + server;
+        return abort(alias) + " " + server;
     }
 
     public static String makeReadOnly(HostPort server) {

@@ -32,7 +32,7 @@ public final class RebuildText {
     public static final String ERRANT_IS_DELAYED =
             "has errant transactions that are only in its relay log, and cannot be saved; let it apply them without its delay, or add --discard-errant";
     private static final String PROOF_OF_EMPTINESS =
-            "the admin user needs SHOW DATABASES to prove that, which doctor --rebuild --sql --new-server grants";
+            "the admin user needs SHOW DATABASES to prove that, which generate sql --rebuild --new-server grants";
     public static final String NOT_PROVEN_EMPTY =
             "is writable, and has no source; if it is new and empty, " + PROOF_OF_EMPTINESS;
     public static final String IS_FULL = "has reached max_connections";
@@ -40,7 +40,7 @@ public final class RebuildText {
             "has no clone plugin, so hooks.rebuild must be able to copy MySQL; otherwise, add plugin_load_add = mysql_clone.so";
     public static final String OWN_DONOR = "cannot be its own donor";
     public static final String LACKS_PLUGIN =
-            "lacks the clone plugin: install it with the statements of doctor --rebuild --sql, or add plugin_load_add = mysql_clone.so to its option file";
+            "lacks the clone plugin: install it with the statements of generate sql --rebuild, or add plugin_load_add = mysql_clone.so to its option file";
     public static final String CANNOT_CLONE = "is a MariaDB server, which has no clone plugin; use the rebuild hook";
     public static final String NO_REBUILD_HOOK = "no hook makes the copy: set hooks.rebuild on every node";
 

@@ -246,7 +246,7 @@ final class DoctorAccounts {
                         .gaps
                         .add(
                                 server
-                                        + " lacks privileges, and gets no grants from the master, because it does not replicate; use --new-server instead of --server");
+                                        + " lacks privileges, and gets no grants from the master, because it does not replicate; use --new-server instead of naming it");
             }
         });
     }

@@ -4,6 +4,7 @@ import io.heliograph.daemon.auth.Caller;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
+import java.util.regex.Pattern;
 import org.eclipse.jetty.server.Request;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,6 +23,8 @@ public final class AuditLog {
 
     private static final int MAX_LENGTH = 300;
 
+    private static final Pattern ESCAPE = Pattern.compile("%(\\p{XDigit}{2})");
+
     private AuditLog() {}
 
     /**
@@ -32,7 +35,7 @@ public final class AuditLog {
         String address = Request.getRemoteAddr(request);
         String name = caller == null ? Caller.ANONYMOUS : printable(caller.name());
         String authentication = caller == null ? "refused" : printable(caller.method());
-        String path = printable(request.getHttpURI().getPath());
+        String path = printable(normalized(request.getHttpURI().getPath()));
         String reason = reason(request);
         (reason.isEmpty() ? LOG.atInfo() : LOG.atInfo().addKeyValue("reason", reason))
                 .addKeyValue("method", method)
@@ -53,6 +56,17 @@ public final class AuditLog {
                         status,
                         outcome,
                         reason.isEmpty() ? "" : "; reason: " + reason);
+    }
+
+    /**
+     * Decodes the characters that need no escape in a path, so that a search for an alias or a server finds the line.
+     * Spaces and slashes stay encoded, because they could forge a part of the line.
+     */
+    private static String normalized(String path) {
+        return ESCAPE.matcher(path).replaceAll(escape -> {
+            String character = Character.toString(Integer.parseInt(escape.group(1), 16));
+            return character.matches("[\\w.~:@+=,-]") ? character : escape.group();
+        });
     }
 
     private static String reason(Request request) {

@@ -34,8 +34,8 @@ public record RequestOutcome(String word, long revision) {
                     committed.changed() ? "committed" : "unchanged",
                     committed.revision().value());
         }
-        if (outcome instanceof WriteOutcome.MembersChanged) {
-            return new RequestOutcome("committed", 0);
+        if (outcome instanceof WriteOutcome.MembersChanged members) {
+            return new RequestOutcome(members.changed() ? "committed" : "unchanged", 0);
         }
         return new RequestOutcome(outcome instanceof WriteOutcome.Unknown ? "unknown" : "refused", 0);
     }

@@ -12,6 +12,7 @@ import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 
 /** {@code POST /v1/leader}: transfers leadership. */
@@ -23,7 +24,7 @@ public record LeaderApi(ReplicatedLog log) {
     record Transfer(String to) {}
 
     @ResponseSchema("transferLeadership")
-    record Transferred(String leader) {}
+    record Transferred(String leader, boolean changed) {}
 
     public void addTo(Router router) {
         router.add("POST", "/v1/leader", this::transferLeadership);
@@ -42,9 +43,10 @@ public record LeaderApi(ReplicatedLog log) {
                     ProblemKind.NOT_AVAILABLE,
                     "cannot transfer leadership to " + to + ": there is no leader with a quorum");
         }
+        boolean changes = !log.status().leader().equals(Optional.of(to));
         try {
             log.transferLeadership(to, TIMEOUT).join();
-            return ApiResponse.ok(new Transferred(to));
+            return ApiResponse.ok(new Transferred(to, changes));
         } catch (CompletionException e) {
             String detail = "transfer of leadership to " + to + " not confirmed: " + HttpProblem.messageOf(e, TIMEOUT);
             return HttpProblem.causeOf(e) instanceof IllegalArgumentException

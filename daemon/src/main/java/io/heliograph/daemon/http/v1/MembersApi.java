@@ -43,7 +43,7 @@ public record MembersApi(LocalNode node, WriteHandler writes) {
     }
 
     @ResponseSchema("MembersChanged")
-    record MembersChanged(String outcome, long index, List<Member> members) {}
+    record MembersChanged(String outcome, boolean changed, long index, List<Member> members) {}
 
     public void addTo(Router router) {
         router.add("GET", "/v1/members", request -> {
@@ -81,13 +81,20 @@ public record MembersApi(LocalNode node, WriteHandler writes) {
     /** Changes the members; blocks until the outcome is known. */
     public WriteOutcome change(ApiRequest request, MemberChange change) {
         Duration timeout = node.configuration().http().requestTimeout();
+        boolean isRepeated = change instanceof MemberChange.Add add
+                && node.tryCatchUp()
+                && node.log()
+                        .member(add.id())
+                        .filter(known ->
+                                known.raft().equals(add.raft()) && known.http().equals(add.http()))
+                        .isPresent();
         return writes.commit(
-                request, () -> outcome(node.log().changeMembers(change, timeout).join()));
+                request, () -> outcome(node.log().changeMembers(change, timeout).join(), !isRepeated));
     }
 
-    private static WriteOutcome outcome(CommitOutcome outcome) {
+    private static WriteOutcome outcome(CommitOutcome outcome, boolean changed) {
         if (outcome instanceof CommitOutcome.Committed committed) {
-            return new WriteOutcome.MembersChanged(committed.index());
+            return new WriteOutcome.MembersChanged(committed.index(), changed);
         }
         if (outcome instanceof CommitOutcome.Rejected rejected) {
             return rejected.reason() == CommitOutcome.Reason.REFUSED
@@ -99,7 +106,7 @@ public record MembersApi(LocalNode node, WriteHandler writes) {
 
     private ApiResponse render(WriteOutcome outcome) {
         if (outcome instanceof WriteOutcome.MembersChanged changed) {
-            return ApiResponse.ok(new MembersChanged("committed", changed.index(), list()));
+            return ApiResponse.ok(new MembersChanged("committed", changed.changed(), changed.index(), list()));
         }
         return WriteHandler.problem(outcome);
     }

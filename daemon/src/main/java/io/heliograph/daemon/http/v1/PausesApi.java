@@ -16,14 +16,12 @@ import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Pauses and resumes automatic failover, for all clusters or for one, and puts servers into maintenance. Each of these
- * expires. Also releases the failovers that wait for the group's limit.
+ * expires. Also ends a cooldown.
  */
 public record PausesApi(LocalNode node, WriteService service, WriteHandler writes, ClusterJson json, DryRuns dryRuns) {
 
@@ -38,10 +36,8 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
     @ResponseSchema(value = "Written", isPart = true)
     record PausedAll(@Nullable Instant pausedUntil) {}
 
-    @ResponseSchema(value = "Written", isPart = true)
-    record Released(List<String> released) {}
-
-    private record NoFields() {}
+    @RequestSchema("acknowledge")
+    record Acknowledge(boolean dryRun) {}
 
     public void addTo(Router router) {
         String pause = "/v1/clusters/{alias}/pause";
@@ -52,7 +48,7 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
                     return pauseAll(request, duration(body.duration()), body.dryRun());
                 })
                 .addWithDryRun("DELETE", "/v1/pause", request -> pauseAll(request, Duration.ZERO, false))
-                .addAsync("POST", "/v1/failover-limit/release", this::release)
+                .addAsync("POST", "/v1/clusters/{alias}/acknowledge", this::acknowledge)
                 .addAsync("PUT", pause, request -> {
                     Pause body = Json.body(request.body(), Pause.class);
                     return pause(request, null, duration(body.duration()), "", body.dryRun());
@@ -69,6 +65,18 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
                 })
                 .addWithDryRun(
                         "DELETE", maintenance, request -> pause(request, server(request), Duration.ZERO, "", false));
+    }
+
+    private CompletableFuture<ApiResponse> acknowledge(ApiRequest request) {
+        Acknowledge body = Fields.optionalBody(request, Acknowledge.class);
+        String alias = request.path("alias");
+        ClustersApi.requireMonitored(node, alias, null);
+        if (DryRuns.isRequested(request, body.dryRun())) {
+            return CompletableFuture.completedFuture(dryRuns.ofCluster(alias, new Command.Acknowledge(alias, null)));
+        }
+        return writes.write(request, () -> service.catchUp()
+                        .orElseGet(() -> Pauses.endCooldown(service, node.cluster(alias))))
+                .thenApply(response -> json.withCluster(response, alias));
     }
 
     private CompletableFuture<ApiResponse> pauseAll(ApiRequest request, Duration time, boolean dryRunField) {
@@ -92,21 +100,6 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
         return writes.write(request, () -> Pauses.commit(service, node::state, command))
                 .thenCompose(response ->
                         awaitExclusion(node, alias, server).thenApply(done -> json.withCluster(response, alias)));
-    }
-
-    private CompletableFuture<ApiResponse> release(ApiRequest request) {
-        if (!request.body().isBlank()) {
-            Json.body(request.body(), NoFields.class);
-        }
-        List<String> held = json.controller().statuses().entrySet().stream()
-                .filter(each -> each.getValue().awaitsFailoverLimit())
-                .map(Map.Entry::getKey)
-                .sorted()
-                .toList();
-
-        return writes.write(
-                        request, () -> service.append(new Command.ReleaseFailovers(held, System.currentTimeMillis())))
-                .thenApply(response -> response.withFields(new Released(held)));
     }
 
     /**

@@ -270,7 +270,7 @@ paths:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     post:
       operationId: acknowledge
-      summary: End the cooldown after an automatic failover, accept the data of a server, or declare a replica stopped
+      summary: End the cooldown after an automatic failover
       x-role: write
       requestBody:
         content:
@@ -278,14 +278,40 @@ paths:
             schema:
               type: object
               properties:
-                server: { description: "Accept the server that is at this address now, even an incomplete one, and leave the cooldown alone. Needs the role admin.", $ref: "#/components/schemas/HostPort" }
-                stopped: { description: "Declare that this unreachable replica is stopped, so that it leaves the semi-sync set. Leaves the cooldown alone.", $ref: "#/components/schemas/HostPort" }
                 dryRun: &dryRun { type: boolean, description: "Change nothing, and respond with the effects." }
               additionalProperties: false
       responses: &writeOrDryRun
         "200":
           description: Committed; after a dry run, its effects.
           content: { application/json: { schema: { oneOf: [{ $ref: "#/components/schemas/Written" }, { $ref: "#/components/schemas/DryRun" }] } } }
+        default: { $ref: "#/components/responses/Problem" }
+  /v1/clusters/{alias}/unsafe/accept-data:
+    parameters: [{ $ref: "#/components/parameters/alias" }]
+    post:
+      operationId: acceptData
+      summary: Trust the data that a server has now, without a check
+      description: If the server is the master, or is promoted later, every write that it lacks is lost.
+      x-role: admin
+      requestBody:
+        required: true
+        content: { application/json: { schema: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" } }, required: [server], additionalProperties: false } } }
+      responses:
+        "200": { description: "Committed, or there was nothing to change.", content: { application/json: { schema: { $ref: "#/components/schemas/Written" } } } }
+        default: { $ref: "#/components/responses/Problem" }
+  /v1/clusters/{alias}/unsafe/declare-stopped:
+    parameters: [{ $ref: "#/components/parameters/alias" }]
+    post:
+      operationId: declareStopped
+      summary: Declare that an unreachable replica is stopped, so that it leaves the semi-sync set
+      description: >-
+        If the replica is still running, a failover can lose the writes that only it has received. 409 while the replica
+        responds, or while the master does not accept writes.
+      x-role: write
+      requestBody:
+        required: true
+        content: { application/json: { schema: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" } }, required: [server], additionalProperties: false } } }
+      responses:
+        "200": { description: "Committed, or there was nothing to change.", content: { application/json: { schema: { $ref: "#/components/schemas/Written" } } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/clusters/{alias}/rejoin:
     parameters: [{ $ref: "#/components/parameters/alias" }]
@@ -407,10 +433,11 @@ paths:
       x-role: write
       parameters: [{ $ref: "#/components/parameters/dryRun" }]
       responses: *writeOrDryRun
-  /v1/failover-limit/release:
+  /v1/unsafe/release-failovers:
     post:
       operationId: releaseFailovers
       summary: Start the automatic failovers that wait for the group's limit
+      description: Each failover can lose its master's latest writes, and all writes that this master still accepts.
       x-role: write
       responses: *write
   /v1/clusters/{alias}/promotion:
@@ -605,7 +632,7 @@ paths:
           application/json:
             schema: { type: object, properties: { to: { type: string } }, required: [to], additionalProperties: false }
       responses:
-        "200": { description: The new leader., content: { application/json: { schema: { type: object, properties: { leader: { type: string } }, required: [leader], additionalProperties: false } } } }
+        "200": { description: The new leader., content: { application/json: { schema: { type: object, properties: { leader: { type: string }, changed: { type: boolean } }, required: [leader, changed], additionalProperties: false } } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/snapshots:
     post:
@@ -1473,8 +1500,8 @@ components:
       additionalProperties: false
     MembersChanged:
       type: object
-      properties: { outcome: { const: committed }, index: { type: integer }, members: { type: array, items: { $ref: "#/components/schemas/Member" } } }
-      required: [outcome, index, members]
+      properties: { outcome: { const: committed }, changed: { type: boolean }, index: { type: integer }, members: { type: array, items: { $ref: "#/components/schemas/Member" } } }
+      required: [outcome, changed, index, members]
       additionalProperties: false
     Truncated: { type: array, description: Stores whose list is incomplete., items: { type: string } }
     PendingHeads:

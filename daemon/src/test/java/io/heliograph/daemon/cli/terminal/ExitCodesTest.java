@@ -149,17 +149,16 @@ class ExitCodesTest {
     void when_help_or_version_are_requested_then_they_are_printed() {
         Run help = Run.of("--help");
         assertThat(help.exitCode()).isZero();
-        assertThat(help.out())
-                .contains("server", "status", "failover", "check-config", "Exit codes:", "outcome unknown");
+        assertThat(help.out()).contains("server", "status", "failover", "check-config", "help exit-codes");
         Run.of("--version").expectDone("heliograph development");
     }
 
     @Test
     void when_a_configuration_is_checked_then_it_exits_with_0_or_with_2_and_a_line_per_problem() throws Exception {
         Path file = directory.resolve("h.yaml");
-        Run.of("check-config", "-f", file.toString()).expectFailure(2, "there is no such file");
+        Run.of("check-config", "--config", file.toString()).expectFailure(2, "there is no such file");
         Files.writeString(file, "group: orders\nnode: {id: dc1, data-dir: d}\nraft: {listen: x}\n");
-        Run bad = Run.of("check-config", "-f", file.toString());
+        Run bad = Run.of("check-config", "--config", file.toString());
         assertThat(bad.exitCode()).isEqualTo(2);
         assertThat(bad.err().lines())
                 .hasSize(3)
@@ -176,12 +175,12 @@ class ExitCodesTest {
                   members: {dc1: {raft: "127.0.0.1:1", http: "http://127.0.0.1:2"}}
                 http: {listen: "127.0.0.1:2"}
                 """);
-        Run.of("check-config", "-f", file.toString())
+        Run.of("check-config", "--config", file.toString())
                 .expectDone(file + ": valid; node dc1 of group orders, 1 members, 0 stores besides the internal one");
     }
 
     @Test
     void when_the_server_has_no_configuration_then_it_exits_with_2() {
-        Run.of("server", "-f", directory.resolve("nosuch").toString()).expectFailure(2, "there is no such file");
+        Run.of("server", "--config", directory.resolve("nosuch").toString()).expectFailure(2, "there is no such file");
     }
 }

@@ -97,7 +97,7 @@ class DurabilityScenarioTest extends Scenario {
         db2.restart(true);
 
         expectNoWrites();
-        heliograph("acknowledge orders --server db2:3306");
+        heliograph("unsafe accept-data orders db2:3306");
         expectNoWrites();
         assertThat(sim.status().command()).doesNotContain("read_only");
         assertThat(sim.operator.follow(sim.status())).isTrue();

@@ -194,7 +194,7 @@ class MaintenanceScenarioTest extends Scenario {
         expectPhase(Reparent.Phase.DEMOTING);
         sim.operator.pause(db1, HOUR);
         expectNoPromotion(10_000);
-        assertThat(sim.status().command()).isEqualTo("heliograph resume --server db1:3306");
+        assertThat(sim.status().command()).isEqualTo("heliograph maintenance db1:3306 --end");
 
         db1.restart(true);
         expectMaster(db1);

@@ -143,7 +143,7 @@ class NoHarmScenarioTest extends Scenario {
 
         expectUnharmed(second);
         assertThat(sim.hooks.runs).hasSize(1);
-        assertThat(sim.status().command()).isEqualTo("heliograph acknowledge --failover-limit");
+        assertThat(sim.status().command()).isEqualTo("heliograph unsafe release-failovers");
         if (isReleased) {
             runShownCommand();
         }

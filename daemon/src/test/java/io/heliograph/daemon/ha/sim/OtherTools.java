@@ -117,7 +117,7 @@ final class OtherTools {
 
     /** The operator accepts the data of the published master. */
     void acknowledge() {
-        run("acknowledge orders --server " + sim.cluster().master().address());
+        run("unsafe accept-data orders " + sim.cluster().master().address());
     }
 
     /** Runs {@code heliograph COMMAND}, which settles who the master is. */

@@ -121,6 +121,6 @@ class PlanScenarioTest extends Scenario {
                 sim.operator.dryRun("heliograph failover orders --force").get(0);
 
         assertThat(first.kind()).isEqualTo(Blocker.Kind.IDENTITY_CHANGED);
-        assertThat(first.message()).endsWith("heliograph acknowledge orders --server db4:3306");
+        assertThat(first.message()).endsWith("heliograph unsafe accept-data orders db4:3306");
     }
 }

@@ -20,7 +20,7 @@ import java.util.SplittableRandom;
  * After the repair, and only if the leader shows a condition, the operator may run one command:
  *
  * <ol>
- *   <li>{@code acknowledge --server}, if the tool's master is published, and the condition asks which data to keep.
+ *   <li>{@code unsafe accept-data}, if the tool's master is published, and the condition asks which data to keep.
  *   <li>{@code publish}, if the tool's master had lost data, lacked transactions of another server, is not monitored,
  *       or is PostgreSQL.
  * </ol>

@@ -248,7 +248,7 @@ final class RandomHistory {
         HostPort server = sim.db(1 + rebuilds.nextInt(sim.servers.all().size())).address();
         sim.operator.run(
                 sim.cluster().roles().runningRebuild(server).isPresent()
-                        ? "heliograph abort orders --server " + server
+                        ? "heliograph abort orders " + server
                         : "heliograph rebuild orders " + server);
         sim.run(rebuilds.nextLong(1_500));
     }

@@ -184,7 +184,7 @@ class RebuildScenarioTest extends Scenario {
         assertThat(refusalOf("rebuild orders db3:3306 --donor db4:3306")).containsExactly(Kind.NO_DONOR);
         assertThat(refusalOf("switchover orders --candidate db4:3306")).containsExactly(Kind.OUT_OF_SERVICE);
         assertThat(sim.operator.run("heliograph publish orders db4:3306")).isFalse();
-        assertThat(sim.operator.run("heliograph acknowledge orders --server db4:3306"))
+        assertThat(sim.operator.run("heliograph unsafe accept-data orders db4:3306"))
                 .isFalse();
     }
 
@@ -277,8 +277,8 @@ class RebuildScenarioTest extends Scenario {
         sim.operator.restore(backup);
         sim.run(3_000);
 
-        assertThat(messageOf(Condition.IDENTITY_CHANGED)).contains("acknowledge orders --server db3:3306");
-        heliograph("acknowledge orders --server db3:3306");
+        assertThat(messageOf(Condition.IDENTITY_CHANGED)).contains("unsafe accept-data orders db3:3306");
+        heliograph("unsafe accept-data orders db3:3306");
         expectMaster(last);
     }
 
@@ -319,7 +319,7 @@ class RebuildScenarioTest extends Scenario {
         expectErasure(db1);
 
         if (isAborted) {
-            heliograph("abort orders --server db1:3306");
+            heliograph("abort orders db1:3306");
         } else {
             db1.powerOff();
         }
@@ -419,7 +419,7 @@ class RebuildScenarioTest extends Scenario {
         start(three(MYSQL));
         rebuild(last);
         expectErasure(last);
-        heliograph("abort orders --server db3:3306");
+        heliograph("abort orders db3:3306");
         sim.run(5_000);
         byte[] snapshot = sim.log.backup();
         rebuild(last);
@@ -435,8 +435,8 @@ class RebuildScenarioTest extends Scenario {
         sim.run(10_000);
 
         assertThat(sim.status().conditions()).noneMatch(each -> each.message().contains("rebuild orders db3:3306"));
-        assertThat(sim.status().message()).contains("heliograph acknowledge orders --server db3:3306");
-        heliograph("acknowledge orders --server db3:3306");
+        assertThat(sim.status().message()).contains("heliograph unsafe accept-data orders db3:3306");
+        heliograph("unsafe accept-data orders db3:3306");
         sim.run(2_000);
         runShownCommand();
         assertThat(sim.master()).isSameAs(last);

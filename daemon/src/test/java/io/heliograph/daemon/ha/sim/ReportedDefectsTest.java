@@ -492,8 +492,8 @@ class ReportedDefectsTest extends Scenario {
         expectMaster(db2);
         heliograph("resume orders");
         sim.run(30_000);
-        assertThat(conditionOf(db3).message()).contains("heliograph acknowledge orders --server db3:3306");
-        heliograph("acknowledge orders --server db3:3306");
+        assertThat(conditionOf(db3).message()).contains("heliograph unsafe accept-data orders db3:3306");
+        heliograph("unsafe accept-data orders db3:3306");
         sim.run(10_000);
         assertThat(conditionOf(db3).command()).isEqualTo("heliograph rejoin orders db3:3306");
 

@@ -430,7 +430,7 @@ class RolesScenarioTest extends Scenario {
         sim.network.cut(
                 List.of(Network.host(last)),
                 sim.nodes.stream().map(Network::host).toList());
-        heliograph("acknowledge orders --stopped db3:3306");
+        heliograph("unsafe declare-stopped orders db3:3306");
         sim.expect("db3 has left the set", 8_000, () -> !stateOf(last).isInSemiSyncSet());
         sim.run(3_000);
 
@@ -591,7 +591,7 @@ class RolesScenarioTest extends Scenario {
         start(Setup.asynchronous(MARIADB, 3).manual());
         db1.freeze();
         sim.run(8_000);
-        heliograph("acknowledge orders --server " + db1.address());
+        heliograph("unsafe accept-data orders " + db1.address());
         heliograph("failover orders --candidate " + db2.address());
         expectMaster(db2);
         expectCompletion();
@@ -633,7 +633,7 @@ class RolesScenarioTest extends Scenario {
         db1.restore(backup);
         db1.changeSource(null);
         sim.run(3_000);
-        sim.operator.run("heliograph acknowledge orders --server db1:3306");
+        sim.operator.run("heliograph unsafe accept-data orders db1:3306");
         sim.run(1_000);
 
         assertThat(sim.operator.run("heliograph rejoin orders db1:3306")).isFalse();

@@ -197,7 +197,7 @@ class SchemaScenarioTest extends Scenario {
         expectRefusal("switchover orders --candidate db3:3306", Kind.MISSING_SCHEMAS, "shop");
         expectRefusal("rebuild orders db1:3306 --donor db3:3306", Kind.NO_DONOR, "shop");
 
-        heliograph("acknowledge orders --server db3:3306");
+        heliograph("unsafe accept-data orders db3:3306");
         sim.catalogs.hidden.clear();
         changeLeader();
         restart(last);
@@ -259,7 +259,7 @@ class SchemaScenarioTest extends Scenario {
     void when_a_rebuild_copies_an_accepted_replica_then_the_copy_is_excluded() {
         startWithErrantOldMaster(servers(MYSQL, 3));
         restoreWithoutSchema(last);
-        heliograph("acknowledge orders --server db3:3306");
+        heliograph("unsafe accept-data orders db3:3306");
         heliograph("rebuild orders db1:3306 --donor db3:3306");
         expectRebuild(db1, Phase.COMPLETED);
         assertThat(messageOf(Condition.MISSING_SCHEMAS)).contains("db1:3306", "shop");

@@ -306,7 +306,7 @@ class SemiSyncScenarioTest extends Scenario {
         start(Setup.semiSync(MARIADB, 3));
         last.powerOff();
         sim.expectAlways("db3 is in the set", 15_000, () -> stateOf(last).isInSemiSyncSet());
-        assertThat(blocker().command()).isEqualTo("heliograph acknowledge orders --stopped db3:3306");
+        assertThat(blocker().command()).isEqualTo("heliograph unsafe declare-stopped orders db3:3306");
 
         sim.operator.run(blocker().command());
 
@@ -325,7 +325,7 @@ class SemiSyncScenarioTest extends Scenario {
         last.kill();
 
         sim.expectAlways("db3 is in the set", 10_000, () -> stateOf(last).isInSemiSyncSet());
-        assertThat(blocker().command()).endsWith("--stopped db3:3306");
+        assertThat(blocker().command()).endsWith("declare-stopped orders db3:3306");
         last.configureSemiSync(SimServers.DAY_MILLIS, false);
         last.restart(true);
         sim.expect("the log knows", 5_000, () -> !stateOf(last).startsWithAcks());

@@ -23,6 +23,7 @@ import io.heliograph.daemon.ha.rebuild.RebuildCheck;
 import io.heliograph.daemon.ha.reparent.Preflight;
 import io.heliograph.daemon.ha.roles.RejoinCheck;
 import io.heliograph.daemon.ha.roles.SetupCheck;
+import io.heliograph.daemon.ha.roles.UnsafeCheck;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.RegisteredCluster;
@@ -34,6 +35,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -54,7 +56,7 @@ final class SimOperator {
      * accept a loss.
      */
     private static final Pattern IN_MESSAGE = Pattern.compile(
-            "heliograph acknowledge orders --server \\S+|(?<=instead, run )heliograph failover orders .*--force"
+            "heliograph unsafe accept-data orders \\S+|(?<=instead, run )heliograph failover orders .*--force"
                     + "|(?<=accept an unknown loss with )mysql [^']*'[^']*'");
 
     /** After a repair, the operator lets the status catch up, because the replicas of that server are affected, too. */
@@ -210,7 +212,13 @@ final class SimOperator {
     /** The operator first makes sure of it, as the message demands. */
     private boolean declareStopped(SimServer server) {
         server.powerOff();
-        return commit(new Command.DeclareStopped(ALIAS, server.address()));
+        Optional<String> refused = unsafeCheck(server.address()).refusalOfDeclaration();
+        refused.ifPresent(reason -> sim.trace("refused: " + reason));
+        return refused.isEmpty() && commit(new Command.DeclareStopped(ALIAS, server.address()));
+    }
+
+    private UnsafeCheck unsafeCheck(HostPort server) {
+        return new UnsafeCheck(sim.cluster(), server, each -> Optional.of(read().actual(each)));
     }
 
     /**
@@ -274,7 +282,8 @@ final class SimOperator {
         boolean isAccepted = dispatch(command);
         if (isAccepted
                 && !command.equals("heliograph acknowledge " + ALIAS)
-                && !command.startsWith("heliograph resume")) {
+                && !command.startsWith("heliograph resume")
+                && !command.endsWith(" --end")) {
             interventions++;
         }
         return isAccepted;
@@ -290,26 +299,33 @@ final class SimOperator {
             return execute(sim.servers.get(HostPort.parse(mysql.group(1) + ":" + mysql.group(2))), mysql.group(3));
         }
         List<String> words = List.of(command.split(" "));
-        if (words.contains("--failover-limit")) {
+        if (words.contains("release-failovers")) {
             return sim.status().awaitsFailoverLimit()
                     && commit(new Command.ReleaseFailovers(List.of(ALIAS), wallMillis()));
         }
-        HostPort server = option(words, "--server");
+
         return switch (words.get(1)) {
             case "switchover", "failover" -> reparent(words);
             case "rebuild" -> rebuild(words);
             case "abort" -> {
-                if (server != null) {
-                    yield commit(new Command.AbortRebuild(ALIAS, server, wallMillis()));
+                if (words.size() > 3) {
+                    yield commit(new Command.AbortRebuild(ALIAS, HostPort.parse(words.get(3)), wallMillis()));
                 }
                 mustTidy |= sim.cluster().isReparenting();
                 yield commit(new Command.AbortReparent(ALIAS, null, wallMillis()));
             }
-            case "acknowledge" -> words.contains("--stopped")
-                    ? declareStopped(sim.servers.get(Objects.requireNonNull(option(words, "--stopped"))))
-                    : acknowledge(server);
+            case "acknowledge" -> commit(new Command.Acknowledge(ALIAS, null));
+            case "unsafe" -> words.get(2).equals("declare-stopped")
+                    ? declareStopped(sim.servers.get(HostPort.parse(words.get(4))))
+                    : acceptData(HostPort.parse(words.get(4)));
+            case "maintenance" -> {
+                if (!words.contains("--end")) {
+                    throw new IllegalArgumentException("the operator does not know the command " + command);
+                }
+                yield commit(new Command.Pause(ALIAS, HostPort.parse(words.get(2)), 0, wallMillis(), ""));
+            }
             case "rejoin" -> rejoin(HostPort.parse(words.get(3)));
-            case "resume" -> commit(new Command.Pause(words.size() == 2 ? "" : ALIAS, server, 0, wallMillis(), ""));
+            case "resume" -> commit(new Command.Pause(words.size() == 2 ? "" : ALIAS, null, 0, wallMillis(), ""));
             case "publish" -> {
                 mustTidy = true;
                 yield commit(setMaster(HostPort.parse(words.get(3))));
@@ -325,15 +341,15 @@ final class SimOperator {
     }
 
     /** The operator first compares the data of a server that may have diverged, as the message demands. */
-    private boolean acknowledge(@Nullable HostPort server) {
+    private boolean acceptData(HostPort server) {
         ActiveCondition worst = sim.status().worst();
         // a promoted server is ahead of the published one, and the message asks only whether its data is complete
         boolean isPromoted = worst.kind() == Condition.UNCONFIRMED_PROMOTION && Objects.equals(server, worst.server());
-        boolean hasDiverged = server != null
-                && !isPromoted
+        boolean hasDiverged = !isPromoted
                 && sim.cluster().roles().of(server).isDiverged()
                 && sim.servers.get(server).differsFrom(sim.master());
-        return !hasDiverged && commit(new Command.Acknowledge(ALIAS, server));
+        return !hasDiverged
+                && (!unsafeCheck(server).hasDataToAccept() || commit(new Command.Acknowledge(ALIAS, server)));
     }
 
     private static @Nullable HostPort option(List<String> words, String name) {
@@ -566,7 +582,7 @@ final class SimOperator {
             if (wait != null
                     && (!wait.name().equals(Blocker.Kind.WAITING.text())
                             || (server.source() != null && !server.isReplicating()))) {
-                run("heliograph abort " + ALIAS + " --server " + server.address());
+                run("heliograph abort " + ALIAS + " " + server.address());
             }
         }
         return true;
@@ -604,7 +620,7 @@ final class SimOperator {
             RoleState roles = sim.cluster().roles();
             if (roles.of(server.address()).isIncomplete()
                     || !(roles.of(server.address()).verdict() instanceof Verdict.Consistent)) {
-                acknowledge(server.address());
+                acceptData(server.address());
             }
         } else if (server.hasApplierError()) {
             checkIsShown(server);

@@ -94,9 +94,9 @@ class StatusScenarioTest extends Scenario {
         last.restore(db2.backUp().reinstalled(last.index()));
         sim.run(10_000);
         assertThat(conditionOf(last).command()).doesNotContain("rejoin");
-        assertThat(conditionOf(last).message()).endsWith("acknowledge orders --server " + last.address());
+        assertThat(conditionOf(last).message()).endsWith("unsafe accept-data orders " + last.address());
 
-        heliograph("acknowledge orders --server " + last.address());
+        heliograph("unsafe accept-data orders " + last.address());
         sim.run(2_000);
         runShownCommand();
 
@@ -154,7 +154,7 @@ class StatusScenarioTest extends Scenario {
         sim.run(1_000);
         db1.restore(beforeTheCrash);
         sim.run(3_000);
-        sim.operator.run("heliograph acknowledge orders --server " + db1.address());
+        sim.operator.run("heliograph unsafe accept-data orders " + db1.address());
         sim.run(3_000);
 
         assertThat(sim.status().command()).startsWith("heliograph failover orders");
@@ -189,7 +189,7 @@ class StatusScenarioTest extends Scenario {
         db2.kill();
         sim.run(8_000);
 
-        assertThat(sim.status().command()).isEqualTo("heliograph resume --server " + last.address());
+        assertThat(sim.status().command()).isEqualTo("heliograph maintenance " + last.address() + " --end");
         runShownCommand();
         expectMaster(db1);
     }

@@ -131,7 +131,7 @@ class VerdictScenarioTest extends Scenario {
 
         sim.expectAlways("the verdict stays", 10_000, () -> stateOf(last).isDiverged());
         assertThat(ready().candidates()).doesNotContain(last.address());
-        heliograph("acknowledge orders --server db4:3306");
+        heliograph("unsafe accept-data orders db4:3306");
         expectProtectionBy(last);
     }
 

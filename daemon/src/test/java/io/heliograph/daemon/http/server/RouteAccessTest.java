@@ -109,7 +109,7 @@ public class RouteAccessTest {
         assertThat(node.client.call("PUT", "/v1/clusters/fresh", add, writer).status())
                 .isEqualTo(403);
         assertThat(node.client
-                        .call("POST", "/v1/clusters/fresh/acknowledge", "{\"server\":\"db2:3306\"}", writer)
+                        .call("POST", "/v1/clusters/fresh/unsafe/accept-data", "{\"server\":\"db2:3306\"}", writer)
                         .status())
                 .isEqualTo(403);
         String declared = "{\"declaration\":{\"servers\":[\"db1:3306\",\"db2:3306\"]}}";
@@ -504,6 +504,16 @@ public class RouteAccessTest {
             assertThat(reply.headers().firstValueAsLong("Retry-After").orElse(0))
                     .isBetween(50L, 61L);
             assertThat(other.client.get("/health/live").status()).isEqualTo(200);
+        }
+    }
+
+    @Test
+    void when_a_hook_encodes_every_character_of_an_alias_then_the_audit_line_has_the_alias() throws Exception {
+        try (TestNode own = newNode();
+                LogLines lines = LogLines.of("io.heliograph.audit")) {
+            own.client.call("POST", "/v1/clusters/%73%68%6f%70%2d%31/promotion", "{}", Map.of());
+
+            assertThat(lines.messages()).anyMatch(line -> line.startsWith("POST /v1/clusters/shop-1/promotion by "));
         }
     }
 }

@@ -209,6 +209,8 @@ class OpenApiTest {
                     "{'autoFailover':true,'maxDataLoss':'5s','prefer':['" + two.address() + "']}",
                     200);
             call(node, "POST", orders + "/acknowledge", "", 200);
+            call(node, "POST", orders + "/unsafe/accept-data", "{'server':'" + three.address() + "'}", 200);
+            call(node, "POST", orders + "/unsafe/declare-stopped", "{'server':'" + three.address() + "'}", 200);
             assertThat(call(node, "POST", orders + "/rejoin", "{'server':'" + one.address() + "'}", 409)
                             .at("/blockers/0/name")
                             .asText())
@@ -218,7 +220,7 @@ class OpenApiTest {
             call(node, "POST", orders + "/rebuild", "{'server':'" + one.address() + "','dryRun':true}", 200);
             call(node, "POST", orders + "/abort", "", 200);
             call(node, "PUT", orders + "/maintenance/" + three.address(), "{'for':'1h','reason':'upgrade'}", 200);
-            call(node, "POST", "/v1/failover-limit/release", "", 200);
+            call(node, "POST", "/v1/unsafe/release-failovers", "", 200);
             call(node, "PUT", "/v1/pause", "{'for':'1h'}", 200);
             call(node, "PUT", orders + "/pause", "{'for':'1h'}", 200);
             for (String path : List.of(orders + "/maintenance/" + three.address(), orders + "/pause", "/v1/pause")) {

@@ -96,7 +96,7 @@ class RebuildApiTest {
     void when_several_rebuilds_are_running_then_abort_needs_a_server() {
         begin(3, 4);
 
-        assertThat(detail(409, "POST", "/abort", "")).contains("--server db2:3306", "--server db3:3306");
+        assertThat(detail(409, "POST", "/abort", "")).contains("abort orders db2:3306", "abort orders db3:3306");
         expect(200, "POST", "/abort", "'server':'db3:3306'");
 
         assertThat(cluster().roles().rebuilding()).containsExactly(db(2));

@@ -409,7 +409,7 @@ class V1ApiTest {
 
     @Test
     void when_leadership_is_transferred_then_the_log_gets_one_request() {
-        expect(client.call("POST", "/v1/leader", "{\"to\":\"dc1\"}"), 200, "{\"leader\":\"dc1\"}");
+        expect(client.call("POST", "/v1/leader", "{\"to\":\"dc1\"}"), 200, "{\"leader\":\"dc1\",\"changed\":false}");
         assertThat(node.log.transfers()).containsExactly("dc1");
         Reply unknown = client.call("POST", "/v1/leader", "{\"to\":\"dc9\"}");
         assertThat(unknown.status()).isEqualTo(404);

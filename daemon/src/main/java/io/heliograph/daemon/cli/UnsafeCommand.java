@@ -1,0 +1,134 @@
+package io.heliograph.daemon.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.daemon.cli.client.ApiClient;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code heliograph unsafe}: the operator overrules a safety check, with knowledge that the nodes cannot have. */
+@Command(
+        name = "unsafe",
+        description = {
+            "Overrule a safety check. These commands can lose data.",
+            "Each one says what it can lose, and asks for confirmation."
+        },
+        footer = "heliograph unsafe declare-stopped orders db3:3306",
+        synopsisSubcommandLabel = "COMMAND",
+        subcommands = {
+            UnsafeCommand.AcceptData.class,
+            UnsafeCommand.DeclareStopped.class,
+            UnsafeCommand.ReleaseFailovers.class
+        })
+final class UnsafeCommand {
+
+    /** Base class of the subcommands that concern one server. */
+    abstract static class ServerSubcommand extends WriteCommand {
+        @Parameters(index = "0", paramLabel = "ALIAS", description = ALIAS)
+        String alias = "";
+
+        @Parameters(index = "1", paramLabel = "SERVER", description = "The server, as HOST:PORT.")
+        String server = "";
+
+        @Mixin
+        Confirmation confirmation = new Confirmation();
+
+        final int confirmAndWrite(String action, String risk, String question) {
+            confirmation.require(this, risk, () -> "Warning: " + risk + ". " + question);
+            return write(
+                    "POST",
+                    ClusterCommand.path(alias) + "/unsafe/" + action,
+                    new RequestBody().put("server", server).text());
+        }
+    }
+
+    /** {@code heliograph unsafe accept-data}. */
+    @Command(
+            name = "accept-data",
+            description = {
+                "Trust the data that a server has now, without a check.",
+                "Use it after you have restored, replaced or repaired the server, and have checked its data. The nodes"
+                        + " forget that it had other data, had diverged, lacked schemas, or was left incomplete by a rebuild."
+                        + " Needs the role admin.",
+                "If the server is the master, or is promoted later, every write that it lacks is lost."
+            },
+            footer = "heliograph unsafe accept-data orders db1:3306")
+    static final class AcceptData extends ServerSubcommand {
+        @Override
+        public Integer call() {
+            return confirmAndWrite(
+                    "accept-data",
+                    "if " + server + " is the master, or is promoted later, every write that it lacks is lost",
+                    "Accept its data without a check?");
+        }
+
+        @Override
+        String summary(JsonNode response) {
+            return summary(
+                    response, "the data of " + server + " is accepted", "there is nothing to accept on " + server);
+        }
+    }
+
+    /** {@code heliograph unsafe declare-stopped}. */
+    @Command(
+            name = "declare-stopped",
+            description = {
+                "Declare that an unreachable replica is stopped.",
+                "The replica then leaves the semi-sync set, so that a failover no longer waits for it. First make sure"
+                        + " that its process has ended, or that its host is powered off.",
+                "If the replica is still running, a failover can lose the writes that only it has received."
+            },
+            footer = "heliograph unsafe declare-stopped orders db3:3306")
+    static final class DeclareStopped extends ServerSubcommand {
+        @Override
+        public Integer call() {
+            return confirmAndWrite(
+                    "declare-stopped",
+                    "if " + server + " is still running, a failover can lose the writes that only it has received",
+                    "Have you made sure that it is stopped?");
+        }
+
+        @Override
+        String summary(JsonNode response) {
+            boolean isInSet = ApiClient.strings(response.at("/cluster/monitoring/semiSyncSet"))
+                    .contains(server);
+            return summary(
+                    response,
+                    server
+                            + " is declared stopped; it leaves the semi-sync set once enough other replicas have caught up",
+                    server + (isInSet ? " has already been declared stopped" : " is not in the semi-sync set"));
+        }
+    }
+
+    /** {@code heliograph unsafe release-failovers}. */
+    @Command(
+            name = "release-failovers",
+            description = {
+                "Start all automatic failovers that wait for the group's limit.",
+                "When many masters seem dead at once, the network may have failed instead. First make sure that the masters"
+                        + " which heliograph status lists are down.",
+                "Each failover can lose its master's latest writes, and all writes that this master still accepts."
+            },
+            footer = "heliograph unsafe release-failovers")
+    static final class ReleaseFailovers extends WriteCommand {
+        private static final String RISK =
+                "each failover can lose its master's latest writes, and all writes that this master still accepts";
+
+        @Mixin
+        Confirmation confirmation = new Confirmation();
+
+        @Override
+        public Integer call() {
+            confirmation.require(this, RISK, () -> "Warning: " + RISK + ". Start all waiting failovers?");
+            return write("POST", "/v1/unsafe/release-failovers", "{}");
+        }
+
+        @Override
+        String summary(JsonNode response) {
+            return summary(
+                    response,
+                    "released the failovers of " + String.join(", ", ApiClient.strings(response.path("released"))),
+                    "no failover waits for the group's limit");
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package io.heliograph.daemon.ha.explain;
+
+import io.heliograph.net.HostPort;
+
+/** Why {@code heliograph unsafe declare-stopped} is refused. */
+public final class UnsafeText {
+
+    private UnsafeText() {}
+
+    public static String isMaster(String alias, HostPort server) {
+        return server + " is the master, and only a replica can be declared stopped; see " + Commands.show(alias);
+    }
+
+    public static String notProbed(HostPort server) {
+        return "this node cannot probe " + server + "; check the login under topology in its configuration";
+    }
+
+    public static String responds(HostPort server) {
+        return server + " responds; to take it out of the semi-sync set, run heliograph maintenance " + server
+                + " --for 1h";
+    }
+
+    public static String needsWorkingMaster(String alias, HostPort server) {
+        return server + " may have the only copy of a write, so it can leave the semi-sync set only while the master"
+                + " accepts writes; start it, or see " + Commands.show(alias);
+    }
+}

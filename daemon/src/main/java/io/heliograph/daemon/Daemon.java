@@ -220,7 +220,7 @@ public final class Daemon implements AutoCloseable {
                 () -> warnings(newer, check, notifier, writes, controller));
         registerMetrics(node, controller, metrics);
         metrics.watchRejectedLogins(authenticator::rejectedLogins);
-        Reload reload = new FileReload(loader, configuration, stores, snapshots::delay, logging::apply, next -> {
+        FileReload reload = new FileReload(loader, configuration, stores, snapshots::delay, logging::apply, next -> {
             DatabaseLogins opened = new DatabaseLogins(next, named);
             return () -> {
                 if (!current.getAndSet(opened).kinds().equals(opened.kinds())) {
@@ -229,7 +229,8 @@ public final class Daemon implements AutoCloseable {
             };
         });
         sighup.attach(() -> reloadOnSignal(reload));
-        StatusApi status = HttpApi.serve(server, node, epochs, writes, metrics, reload, controller, tokens);
+        StatusApi status =
+                HttpApi.serve(server, node, epochs, writes, metrics, reload, reload::latest, controller, tokens);
 
         delivery.setQuorumCheck(
                 () -> log.status().lastContact(),

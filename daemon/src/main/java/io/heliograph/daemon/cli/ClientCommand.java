@@ -167,7 +167,8 @@ abstract class ClientCommand extends CliCommand {
         return new ClientCredentials(authorization(), new HttpsFiles(file("ca", command -> command.ca), own, ownKey));
     }
 
-    private Optional<String> authorization() {
+    /** Value of the {@code Authorization} header. */
+    final Optional<String> authorization() {
         Path given = option(command -> command.tokenFile);
         if (given != null) {
             return Optional.of(ClientCredentials.bearer(given, "--token-file"));

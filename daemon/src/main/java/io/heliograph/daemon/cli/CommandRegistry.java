@@ -42,7 +42,7 @@ final class CommandRegistry {
                             "check-config",
                             "import-config",
                             "completion")),
-            new Task("Get help", List.of("help")));
+            new Task("Get help", List.of("help", "debug")));
 
     /** All commands, in the order of the help text. */
     static final List<String> NAMES =
@@ -96,6 +96,7 @@ final class CommandRegistry {
             case "import-config" -> new ImportConfigCommand();
             case "completion" -> new CompletionCommand();
             case "help" -> new HelpCommand();
+            case "debug" -> new DebugCommand();
             default -> throw new IllegalArgumentException(name);
         };
     }

@@ -217,7 +217,7 @@ final class Binder {
         return Stream.of();
     }
 
-    private static Object valueOf(RecordComponent component, Object read) {
+    static Object valueOf(RecordComponent component, Object read) {
         try {
             return component.getAccessor().invoke(read);
         } catch (ReflectiveOperationException e) {

@@ -751,12 +751,14 @@ public record Configuration(
             return login().unverifiedTls();
         }
 
+        Path accountDirectory() {
+            return Objects.requireNonNullElse(serviceAccount, POD_SERVICE_ACCOUNT);
+        }
+
         private KubernetesSettings.Login login() {
             return kubeconfig != null
                     ? new KubernetesSettings.Kubeconfig(kubeconfig, context)
-                    : new KubernetesSettings.ServiceAccount(
-                            Objects.requireNonNull(url),
-                            Objects.requireNonNullElse(serviceAccount, POD_SERVICE_ACCOUNT));
+                    : new KubernetesSettings.ServiceAccount(Objects.requireNonNull(url), accountDirectory());
         }
 
         /** The settings of the adapter. */

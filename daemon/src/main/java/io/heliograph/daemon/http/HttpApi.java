@@ -4,7 +4,9 @@ import io.heliograph.daemon.admin.ClusterSetup;
 import io.heliograph.daemon.admin.Declarations;
 import io.heliograph.daemon.admin.PublishCheck;
 import io.heliograph.daemon.auth.KnownTokens;
+import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.Reload;
+import io.heliograph.daemon.debug.NodeReport;
 import io.heliograph.daemon.delivery.StoreEpochs;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.orchestrator.OrchestratorClustersApi;
@@ -17,6 +19,7 @@ import io.heliograph.daemon.http.v1.AbortApi;
 import io.heliograph.daemon.http.v1.ClusterJson;
 import io.heliograph.daemon.http.v1.ClusterRename;
 import io.heliograph.daemon.http.v1.ClustersApi;
+import io.heliograph.daemon.http.v1.DebugApi;
 import io.heliograph.daemon.http.v1.DeclarationsApi;
 import io.heliograph.daemon.http.v1.DoctorApi;
 import io.heliograph.daemon.http.v1.DryRuns;
@@ -48,6 +51,7 @@ import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.metrics.Metrics;
 import java.time.InstantSource;
+import java.util.function.Supplier;
 
 /** Registers the handlers of all HTTP paths. */
 public final class HttpApi {
@@ -57,6 +61,7 @@ public final class HttpApi {
     /**
      * Starts to handle requests; until now the server responded with 503.
      *
+     * @param reloaded returns the configuration as of the last reload
      * @return the state of the group, for notifications
      */
     public static StatusApi serve(
@@ -66,6 +71,7 @@ public final class HttpApi {
             WriteService service,
             Metrics metrics,
             Reload reload,
+            Supplier<Configuration> reloaded,
             LiveController controller,
             KnownTokens tokens) {
         NodesApi nodes = new NodesApi(node);
@@ -114,6 +120,7 @@ public final class HttpApi {
         events.addTo(router);
         new HealthApi(node, controller, metrics).addTo(router);
         new ReloadApi(reload).addTo(router);
+        new DebugApi(node.log(), new NodeReport(node.configuration(), reloaded, node::state, controller)).addTo(router);
         new StaticFiles().addTo(router);
         new OrchestratorRaftApi(node, members).addTo(router);
         Router guarded = router.guardedBy(new ReadGuard(node));

@@ -46,7 +46,7 @@ public final class FileReload implements Reload {
     private final Consumer<Duration> snapshotDelay;
     private final Consumer<Configuration.Log> logging;
     private final LoginLoader logins;
-    private Configuration latest;
+    private volatile Configuration latest;
 
     /**
      * @param running configuration that this node started with
@@ -98,6 +98,11 @@ public final class FileReload implements Reload {
                 needsRestart.isEmpty() ? "" : "; restart needed for: " + String.join(", ", needsRestart));
         Systemd.status(needsRestart.isEmpty() ? "" : "Restart needed for: " + String.join(", ", needsRestart));
         return new Done(applied, needsRestart);
+    }
+
+    /** The configuration of the last successful reload, or else that of the start. Does not block. */
+    public Configuration latest() {
+        return latest;
     }
 
     private List<String> applyLog(Configuration.Log log, Configuration.Log next) {

@@ -225,7 +225,10 @@ public final class ProgramRunner implements AutoCloseable {
         descendants.forEach(ProcessHandle::destroyForcibly);
     }
 
-    /** A colon and the last line of the output, sanitised and truncated; empty if there is none. */
+    /**
+     * A colon and the last line of the output, sanitised and truncated; empty if there is none. {@code Redactor} finds
+     * this line by the reason that precedes it.
+     */
     private static String lastLine(File output) {
         try {
             String text = new String(tail(output, TAIL_BYTES), StandardCharsets.UTF_8).strip();

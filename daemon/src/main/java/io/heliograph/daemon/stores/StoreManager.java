@@ -10,9 +10,11 @@ import io.heliograph.daemon.config.Configuration.KubernetesStore;
 import io.heliograph.daemon.config.Configuration.Store;
 import io.heliograph.daemon.config.Configuration.StoreOptions;
 import io.heliograph.daemon.config.Configuration.ZooKeeperStore;
+import io.heliograph.daemon.config.ConfigurationSecrets;
 import io.heliograph.daemon.config.ConsulEnvironment;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.DriftSettings;
+import io.heliograph.daemon.text.Redactor;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.kv.StoreAdapter;
@@ -197,7 +199,11 @@ public final class StoreManager implements AutoCloseable {
                 settings(consul, owner); // fails now if a file cannot be used
                 discovery = new DatacenterDiscovery(
                         store.name(),
-                        () -> ConsulStoreAdapter.datacenters(settings(consul, owner)),
+                        () -> {
+                            ConsulSettings settings = settings(consul, owner);
+                            return RedactingAdapter.redacting(
+                                    redactor(), () -> ConsulStoreAdapter.datacenters(settings));
+                        },
                         datacenter -> add(nameIn(datacenter), openIn(consul, datacenter)),
                         this::remove);
             } else if (consul.datacenters().equals(ConsulStore.LOCAL)) {
@@ -217,9 +223,13 @@ public final class StoreManager implements AutoCloseable {
                     () -> {
                         StoreAdapter adapter = opener.read();
                         store.tlsWarning().ifPresent(LOG::warn);
-                        return adapter;
+                        return new RedactingAdapter(adapter, redactor());
                     },
                     InstantSource.system());
+        }
+
+        private Redactor redactor() {
+            return new Redactor(ConfigurationSecrets.of(store));
         }
 
         private String nameIn(String datacenter) {

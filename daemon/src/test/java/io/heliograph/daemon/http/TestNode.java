@@ -170,7 +170,8 @@ public final class TestNode implements AutoCloseable {
                 new NamedServers(state.machine()::state),
                 cluster -> List.of(),
                 deliveryCheck::problems);
-        HttpApi.serve(server, node, epochs, masters, metrics, () -> reload.run(), controller, tokens);
+        HttpApi.serve(
+                server, node, epochs, masters, metrics, () -> reload.run(), () -> configuration, controller, tokens);
         delivery.start();
     }
 

@@ -781,6 +781,27 @@ paths:
           description: This group owns the store.
           content: { application/json: { schema: { type: object, properties: { store: { type: string }, owner: { type: string } }, required: [store, owner], additionalProperties: false } } }
         default: { $ref: "#/components/responses/Problem" }
+  /v1/debug:
+    get:
+      operationId: getDebugReports
+      summary: Each member's version, configuration, probes and timelines, without secrets
+      description: For bug reports. Needs no leader, and waits up to 10 s for each member.
+      x-role: admin
+      responses:
+        "200":
+          description: Sorted by id.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    id: { type: string }
+                    report: { description: "A JSON document whose fields can change in any version; null if the member has not responded.", type: [string, "null"] }
+                  required: [id, report]
+                  additionalProperties: false
+        default: { $ref: "#/components/responses/Problem" }
   /v1/reload:
     post:
       operationId: reload

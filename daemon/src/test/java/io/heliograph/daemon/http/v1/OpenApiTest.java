@@ -164,7 +164,13 @@ class OpenApiTest {
                 assertThat(get(node, "/v1/" + path)).as(path).isNotEmpty();
             }
             for (String path : List.of(
-                    "node", "status", "clusters/orders", "kv/plain/key", "epoch?everywhere=true", "snapshots/newest")) {
+                    "node",
+                    "status",
+                    "clusters/orders",
+                    "kv/plain/key",
+                    "epoch?everywhere=true",
+                    "snapshots/newest",
+                    "debug")) {
                 get(node, "/v1/" + path);
             }
             for (String path : List.of("snapshots", "reload", "notify", "stores/internal/adopt")) {

@@ -218,6 +218,21 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     /** Returns the current binary log, and its filters. */
     public abstract String showBinaryLogStatus();
 
+    /**
+     * Selects the connections that hold a lock against all commits, in the column {@code id}. It fails on a default
+     * installation: MariaDB needs the plugin {@code metadata_lock_info}, and MySQL {@code select} on two tables of
+     * {@code performance_schema}.
+     */
+    public abstract String lockHolderQuery();
+
+    /**
+     * A read-only statement with which an administrator finds the connection that blocks writes, on a default
+     * installation. It is one line, and has no single quotes. MySQL lists the connections that hold locks, global ones
+     * first. MariaDB can list only those that do not wait: the holder's {@code time} is usually that of the outage, or
+     * more.
+     */
+    public abstract String findLockHolder();
+
     /** The clause of {@code ALTER EVENT} that disables an event as replication does. */
     public abstract String disableOnReplica();
 

@@ -182,6 +182,19 @@ final class MariaDbFlavor extends Flavor {
     }
 
     @Override
+    public String lockHolderQuery() {
+        return "select distinct thread_id as id from information_schema.metadata_lock_info"
+                + " where lock_mode in ('MDL_BACKUP_FTWRL2', 'MDL_BACKUP_WAIT_COMMIT') limit 2";
+    }
+
+    @Override
+    public String findLockHolder() {
+        return "select id, user, host, time, left(info, 60) as statement from information_schema.processlist"
+                + " where command in (\"Sleep\", \"Query\", \"Execute\") and state not like \"Waiting for%\""
+                + " and id <> connection_id() order by time desc";
+    }
+
+    @Override
     public String disableOnReplica() {
         return "disable on slave";
     }

@@ -24,6 +24,9 @@ final class MySqlFlavor extends Flavor {
     /** At one attempt a second, a month. MySQL 8.4 makes only ten attempts by default. */
     private static final int RETRY_COUNT = 30 * 86_400;
 
+    private static final String LOCKS =
+            " from performance_schema.metadata_locks join performance_schema.threads on thread_id = owner_thread_id";
+
     private static final List<String> ADMIN = List.of(
             "REPLICATION CLIENT",
             "REPLICATION_SLAVE_ADMIN",
@@ -171,6 +174,19 @@ final class MySqlFlavor extends Flavor {
     @Override
     public String showBinaryLogStatus() {
         return isOlder(fullVersion, NEW_SYNTAX) ? "show master status" : "show binary log status";
+    }
+
+    @Override
+    public String lockHolderQuery() {
+        return "select distinct processlist_id as id" + LOCKS
+                + " where object_type = 'COMMIT' and lock_type = 'SHARED' and lock_status = 'GRANTED' limit 2";
+    }
+
+    @Override
+    public String findLockHolder() {
+        return "select processlist_id, processlist_user, processlist_time, object_type, object_name, lock_type" + LOCKS
+                + " where processlist_id <> connection_id() and (processlist_state like \"Waiting for%\") is not true"
+                + " order by lock_type = \"SHARED\" desc, processlist_time desc";
     }
 
     @Override

@@ -12,6 +12,7 @@ public final class OrdinaryProgress {
             ServerStatus.HEARTBEATS,
             ServerStatus.RECEIVER_STATE,
             ServerStatus.BINLOG_WRITES,
+            ServerStatus.RECEIVED_ACKS,
             ServerStatus.THREADS_CONNECTED,
             ServerStatus.RELAY_LOG_POSITION,
             ServerStatus.APPLIED_SOURCE_POSITION);

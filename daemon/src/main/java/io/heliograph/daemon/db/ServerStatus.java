@@ -98,6 +98,9 @@ public record ServerStatus(
      */
     public static final String BINLOG_WRITES = "binlog_writes";
 
+    /** The key in {@link #settings} for the number of semi-sync ACKs that a MariaDB server has received. */
+    public static final String RECEIVED_ACKS = "rpl_semi_sync_master_get_ack";
+
     /** The keys in {@link #settings} for the limit and the number of connections. */
     public static final String MAX_CONNECTIONS = "max_connections";
 
@@ -119,16 +122,19 @@ public record ServerStatus(
     /**
      * Clients whose writes hang on a reachable server.
      *
-     * @param seconds the longest wait
+     * @param clients how many were last seen waiting
+     * @param seconds for how long, at least, writes have waited without any commit; see {@link CommitStall}
+     * @param holder the id of the only connection that holds a global lock; 0 unless {@link Flavor#lockHolderQuery}
+     *     names one
      */
-    public record BlockedWrites(Cause cause, int clients, int seconds) {
+    public record BlockedWrites(Cause cause, int clients, int seconds, long holder) {
 
         /** In order of precedence: if several apply, the first one is reported. */
         public enum Cause {
             FULL_DISK("its disk is full"),
             SEMI_SYNC_ACK("too few replicas send a semi-sync ACK"),
-            LOCK("a connection holds a global read lock or backup lock"),
-            COMMIT("commits to its binary log hang");
+            LOCK("a connection holds a global read lock, a backup lock or a table lock"),
+            COMMIT("commits to its binary log hang, as on a full or failing disk");
 
             private final String text;
 
@@ -137,10 +143,14 @@ public record ServerStatus(
             }
         }
 
+        public BlockedWrites withHolder(long connection) {
+            return new BlockedWrites(cause, clients, seconds, connection);
+        }
+
         @Override
         public String toString() {
-            return clients + (clients == 1 ? " write has" : " writes have") + " waited for " + seconds + " s, because "
-                    + cause.text;
+            return "nothing has been committed for " + seconds + " s, and " + clients
+                    + (clients == 1 ? " write waits" : " writes wait") + ", because " + cause.text;
         }
     }
 

@@ -1,6 +1,6 @@
 package io.heliograph.daemon.db.client;
 
-import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.CommitStall;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
@@ -94,14 +94,6 @@ public final class DatabaseProbe implements AutoCloseable {
      */
     static final String TEST_CHANNEL = "heliograph";
 
-    /** A master whose GTID set is unchanged for this long is checked for blocked writes. */
-    private static final Duration IDLE_THRESHOLD = Duration.ofSeconds(5);
-
-    /**
-     * The process list has the age of a statement, not of its wait. So a long statement may only just be committing.
-     */
-    private static final Duration BLOCKED_THRESHOLD = Duration.ofSeconds(2);
-
     /**
      * The replicas that are connected to a server, as far as the user's privileges show them.
      *
@@ -143,13 +135,7 @@ public final class DatabaseProbe implements AutoCloseable {
     private volatile Predicate<HostPort> isManaged = server -> false;
     private volatile Consumer<HostPort> connectionLost = server -> {};
 
-    /**
-     * A master that has had this GTID set since {@code checkedNanos}, when it was first seen or its process list was
-     * last checked. While it has blocked writes, that is the check which first found them.
-     */
-    private record Idle(GtidSet position, long checkedNanos, @Nullable BlockedWrites blockedWrites) {}
-
-    private final Map<HostPort, Idle> idle = new ConcurrentHashMap<>();
+    private final Map<HostPort, CommitStall> stalls = new ConcurrentHashMap<>();
 
     /**
      * The binary log filters of each server's last inspected process, by its run id. Only a restart changes them. A
@@ -435,35 +421,22 @@ public final class DatabaseProbe implements AutoCloseable {
                 .thenApply(ServerSession::new);
     }
 
-    /**
-     * Adds the blocked writes of a master. To keep probes cheap, the process list is queried only while the master is
-     * idle, or commits wait for ACKs.
-     */
+    /** Adds the blocked writes of a master. Runs on the event loop. */
     private CompletableFuture<ServerStatus> addBlockedWrites(
             HostPort server, SqlConnection connection, ServerStatus status) {
         long now = System.nanoTime();
-        Idle known = idle.get(server);
-        boolean hasMoved = known == null || !known.position().equals(status.position());
-        // MariaDB's position also moves with each commit that begins to wait for its ACK
-
-        if (!isMySql || !status.isWritable() || known == null || (hasMoved && status.waitingCommits() == 0)) {
-            idle.put(server, new Idle(status.position(), now, null));
+        CommitStall stall = stalls.computeIfAbsent(server, unused -> new CommitStall());
+        if (!isMySql || !stall.observe(status, now)) {
             return CompletableFuture.completedFuture(status);
         }
-        if (known.blockedWrites() == null && now - known.checkedNanos() < IDLE_THRESHOLD.toNanos()) {
-            idle.put(server, new Idle(status.position(), known.checkedNanos(), null));
-            return CompletableFuture.completedFuture(status);
-        }
-        return StatusQueries.blockedWrites(connection).handle((found, failure) -> {
-            BlockedWrites blockedWrites = failure == null
-                    ? found.filter(each -> !hasMoved || each.cause() == BlockedWrites.Cause.SEMI_SYNC_ACK)
-                            .orElse(null)
-                    : known.blockedWrites();
-            long foundNanos = known.blockedWrites() != null && blockedWrites != null ? known.checkedNanos() : now;
-            idle.put(server, new Idle(status.position(), foundNanos, blockedWrites));
-            boolean isLasting = now - foundNanos >= BLOCKED_THRESHOLD.toNanos()
-                    || (status.waitingCommits() > 0 && status.lacksSemiSyncClients());
-            return isLasting ? status.with(blockedWrites) : status;
+        return StatusQueries.waitingWrites(connection).thenCompose(waiters -> {
+            BlockedWrites blocked = stall.addWaiters(waiters.orElse(null), now);
+            if (blocked == null || blocked.cause() != BlockedWrites.Cause.LOCK) {
+                return CompletableFuture.completedFuture(status.with(blocked));
+            }
+            return StatusQueries.lockHolder(connection, status.flavor())
+                    .thenApply(blocked::withHolder)
+                    .thenApply(status::with);
         });
     }
 
@@ -509,7 +482,7 @@ public final class DatabaseProbe implements AutoCloseable {
 
     /** Closes the connection to a server that is no longer monitored. */
     public void forget(HostPort server) {
-        idle.remove(server);
+        stalls.remove(server);
         binlogFilters.remove(server);
         tables.remove(server);
         sourceNames.remove(server);

@@ -64,7 +64,7 @@ final class StatusQueries {
                     where variable_name in ('RPL_SEMI_SYNC_MASTER_CLIENTS', 'RPL_SEMI_SYNC_MASTER_STATUS',
                       'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS', 'RPL_SEMI_SYNC_SLAVE_STATUS', 'BINLOG_BYTES_WRITTEN',
                       'THREADS_CONNECTED', 'RPL_STATUS', 'COM_CHANGE_MASTER', 'COM_STOP_SLAVE', 'COM_START_SLAVE',
-                      'COM_START_ALL_SLAVES'))) as settings */
+                      'COM_START_ALL_SLAVES', 'RPL_SEMI_SYNC_MASTER_GET_ACK'))) as settings */
             /*!80000 , @@global.server_uuid as uuid, @@global.gtid_executed as position,
                  (select unix_timestamp() - variable_value from performance_schema.global_status
                   where variable_name = 'Uptime') as run,
@@ -156,16 +156,34 @@ final class StatusQueries {
             from pg_control_system() s cross join pg_control_checkpoint() c left join pg_stat_wal_receiver r on true""";
 
     /**
-     * Finds clients whose writes hang; needs the {@code PROCESS} privilege. On a full disk, the state is
-     * {@code Waiting for someone to free space}.
+     * Finds the writes that wait; needs the {@code PROCESS} privilege. It has one alternative for each kind of wait:
+     *
+     * <ul>
+     *   <li>A full disk or a global lock stops all writes. MySQL's backup lock stops only DDL.
+     *   <li>A commit counts only if it is slow, because those that bypass the binary log show no progress.
+     *   <li>Waits for an ACK or a table also occur while other clients commit. Only GTIDs can rule that out.
+     * </ul>
+     *
+     * <p>DDL and maintenance statements can wait for a lock that lets the applications write, so they do not count.
      */
-    private static final String MYSQL_BLOCKED_WRITES =
+    private static final String MYSQL_WAITING_WRITES =
             """
-            select lower(state) as state, count(*) as clients, max(time) as seconds from information_schema.processlist
-            where command in ('Query', 'Execute') and time >= 3 and user <> 'system user'
-              and (state like '%commit%' or state like 'Waiting for semi-sync%' or state like '%free space%'
-                   or state in ('Waiting for backup lock', 'Waiting for global read lock'))
-            group by state""";
+            select lower(state) as state, count(*) as clients, max(time) as seconds
+              from (select state, time, lower(substring_index(ltrim(left(coalesce(info, ''), 100)), ' ', 1)) as verb
+                      from information_schema.processlist
+                     where command in ('Query', 'Execute', 'Bulk_execute', 'Killed') and user <> 'system user') running
+             where (state like '%free space%'
+                    or state in ('Waiting for global read lock', 'Waiting for commit lock' /*M! , 'Waiting for backup lock' */)
+                    or time >= 3 and (state like '%commit%' or state like 'Waiting for semi-sync%')
+                    or @@global.log_bin /*!80000 and @@global.gtid_mode = 'ON' */
+                       and (state like 'Waiting for semi-sync%'
+                            or state like 'Waiting for table%' and verb not in ('select', 'show')))
+               and not ((state like '%lock' or state like '%flush')
+                        and verb in ('alter', 'analyze', 'backup', 'create', 'drop', 'flush', 'lock', 'optimize',
+                                     'rename', 'truncate'))
+             group by state""";
+
+    private static final Pattern CONNECTION_ID = Pattern.compile("[0-9]{1,18}");
 
     private static final CompletableFuture<Map<String, String>> NO_HEARTBEATS =
             CompletableFuture.completedFuture(Map.of());
@@ -483,22 +501,44 @@ final class StatusQueries {
                 Map.of());
     }
 
-    /** The clients of a MySQL or MariaDB master whose writes hang; empty if there are none. */
-    static CompletableFuture<Optional<BlockedWrites>> blockedWrites(SqlConnection connection) {
-        return connection.query(MYSQL_BLOCKED_WRITES).thenApply(rows -> rows.stream()
-                .map(row -> new BlockedWrites(
-                        cause(row.getOrDefault("state", "")), number(row, "clients", 1), number(row, "seconds", 0)))
-                .reduce((one, other) -> new BlockedWrites(
-                        one.cause().compareTo(other.cause()) < 0 ? one.cause() : other.cause(),
-                        one.clients() + other.clients(),
-                        Math.max(one.seconds(), other.seconds()))));
+    /** The writes that wait on a MySQL or MariaDB server now; empty if there are none, or the query fails. */
+    static CompletableFuture<Optional<BlockedWrites>> waitingWrites(SqlConnection connection) {
+        return connection
+                .query(MYSQL_WAITING_WRITES)
+                .thenApply(rows -> rows.stream()
+                        .map(row -> new BlockedWrites(
+                                cause(row.getOrDefault("state", "")),
+                                number(row, "clients", 1),
+                                number(row, "seconds", 0),
+                                0))
+                        .reduce((one, other) -> new BlockedWrites(
+                                one.cause().compareTo(other.cause()) < 0 ? one.cause() : other.cause(),
+                                one.clients() + other.clients(),
+                                Math.max(one.seconds(), other.seconds()),
+                                0)))
+                .exceptionally(failure -> Optional.empty());
+    }
+
+    /** See {@link BlockedWrites#holder}. Never fails. */
+    static CompletableFuture<Long> lockHolder(SqlConnection connection, Flavor flavor) {
+        return connection
+                .query(flavor.lockHolderQuery())
+                .handle((rows, failure) -> failure == null ? onlyConnection(rows) : 0L);
+    }
+
+    /** The {@code id} of the only row; 0 if there are more or fewer rows, or it is no number. */
+    static long onlyConnection(List<Map<String, String>> rows) {
+        String id = rows.size() == 1 ? rows.get(0).getOrDefault("id", "") : "";
+        return CONNECTION_ID.matcher(id).matches() ? Long.parseLong(id) : 0;
     }
 
     private static Cause cause(String state) {
         if (state.contains("space")) {
             return Cause.FULL_DISK;
         }
-        return state.contains("semi-sync") ? Cause.SEMI_SYNC_ACK : state.contains("lock") ? Cause.LOCK : Cause.COMMIT;
+        return state.contains("semi-sync")
+                ? Cause.SEMI_SYNC_ACK
+                : state.endsWith("lock") || state.endsWith("flush") ? Cause.LOCK : Cause.COMMIT;
     }
 
     private static int number(Map<String, String> row, String column, int ifNull) {

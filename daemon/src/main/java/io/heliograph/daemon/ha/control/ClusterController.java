@@ -393,6 +393,7 @@ final class ClusterController {
                     roles,
                     current.attempt(),
                     assessment.loss(),
+                    observer.detector(cluster).startOfBlockedWrites(),
                     context.state(),
                     observer.detector(cluster).isMasterDead(),
                     context.now()));

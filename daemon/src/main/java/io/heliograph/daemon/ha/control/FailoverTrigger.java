@@ -17,6 +17,7 @@ import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -30,8 +31,13 @@ final class FailoverTrigger {
      * @param hasFailed whether a recent round shows that the master has been dead for long enough
      * @param hasRound whether any monitoring round has evaluated this master
      * @param lastWritable see {@link FailureDetector#lastWritable()}
+     * @param startOfBlockedWrites see {@link FailureDetector#startOfBlockedWrites}
      */
-    record Findings(boolean hasFailed, boolean hasRound, @Nullable ServerStatus lastWritable) {}
+    record Findings(
+            boolean hasFailed,
+            boolean hasRound,
+            @Nullable ServerStatus lastWritable,
+            @Nullable Step startOfBlockedWrites) {}
 
     private final RegisteredCluster cluster;
     private final ClusterView view;
@@ -74,6 +80,7 @@ final class FailoverTrigger {
                 .limit(1)
                 .map(last -> new Step(
                         now.millis() - last.ageMillis(), Step.Type.WRITES_STOPPED, master + " was last seen writable"))
+                .map(this::orStartOfBlockedWrites)
                 .toList();
         FailoverPlan plan = assessment.planOfRestart();
         boolean mayHaveLostCommits = plan.isMasterAbandoned();
@@ -99,7 +106,11 @@ final class FailoverTrigger {
         DataLoss loss = assessment.loss();
         GtidSet minimum = loss.minimum(cluster.policy().maxDataLossMillis()).orElse(GtidSet.NONE);
         return Optional.of(automatic(minimum, "the master did not respond")
-                .with(List.of(loss.startOfOutage(master, now.millis()))));
+                .with(List.of(orStartOfBlockedWrites(loss.startOfOutage(master, now.millis())))));
+    }
+
+    private Step orStartOfBlockedWrites(Step death) {
+        return Objects.requireNonNullElse(findings.startOfBlockedWrites(), death);
     }
 
     /**

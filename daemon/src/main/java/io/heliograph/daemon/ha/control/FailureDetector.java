@@ -1,7 +1,9 @@
 package io.heliograph.daemon.ha.control;
 
+import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
@@ -64,6 +66,9 @@ final class FailureDetector {
     /** The master's status when it was last writable. A restart turns semi-sync off. */
     private @Nullable ServerStatus lastWritable;
 
+    /** Since when its writes had been blocked when it was last writable; null if they were not. */
+    private @Nullable Moment blockedSince;
+
     FailureDetector(String alias, Context context, ClusterController.Probes probes, HostPort master) {
         this.alias = alias;
         this.context = context;
@@ -85,6 +90,10 @@ final class FailureDetector {
             probe.result()
                     .filter(status -> status.isWritable() && status.blockedWrites() == null)
                     .ifPresent(status -> lastWritable = status);
+            probe.result().filter(ServerStatus::isWritable).ifPresent(status -> {
+                blockedSince = status.blockedWrites() == null ? null : blockedSince;
+                noteBlockedWrites(status, result.received());
+            });
         }
         if (probe.state() == Outcome.State.OK && !cluster.isDemoting()) {
             // the master can return, and die again, before the next monitoring round
@@ -106,6 +115,21 @@ final class FailureDetector {
         NodeContact contact = context.contactOf(reports);
         refusing.observe(reports, Isolation.isRefusing(cluster, contact));
         portClosed.observe(reports, Isolation.isPortClosed(cluster, contact));
+        if (blockedSince != null) {
+            // this node may have started later than the others
+            reports.value().stream()
+                    .flatMap(report -> Stream.ofNullable(
+                            report.clusters().getOrDefault(alias, Map.of()).get(master)))
+                    .forEach(probe -> noteBlockedWrites(probe.server(), reports.received()));
+        }
+    }
+
+    private void noteBlockedWrites(ServerStatus status, Moment received) {
+        ServerStatus.BlockedWrites blocked = status.blockedWrites();
+        if (blocked != null) {
+            Moment since = received.plus(Duration.ofSeconds(blocked.seconds()).negated());
+            blockedSince = blockedSince == null || blockedSince.isAfter(since) ? since : blockedSince;
+        }
     }
 
     private void noteLocalNodes(RegisteredCluster cluster) {
@@ -162,7 +186,22 @@ final class FailureDetector {
         return new FailoverTrigger.Findings(
                 context.isFresh(lastRound, ROUND_TTL) && hasBeenDeadLongEnough(cluster, view),
                 lastRound != null,
-                lastWritable);
+                lastWritable,
+                startOfBlockedWrites());
+    }
+
+    /**
+     * The step with which the outage begins if the master's writes were blocked when it was last writable; otherwise
+     * null.
+     */
+    @Nullable
+    Step startOfBlockedWrites() {
+        return blockedSince == null
+                ? null
+                : new Step(
+                        context.now().millisAt(blockedSince),
+                        Step.Type.WRITES_ALREADY_STOPPED,
+                        TimelineText.outageFound(master));
     }
 
     /** The master's status when it was last writable; null if this node has never seen it writable. */

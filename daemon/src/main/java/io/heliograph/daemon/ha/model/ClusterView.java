@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.model;
 
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ProbeResult.State;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -111,6 +112,7 @@ public record ClusterView(
                 ProbeResult merged = probed.stream()
                         .filter(ProbeResult::isReachable)
                         .min(Comparator.comparingLong(ProbeResult::ageMillis))
+                        .map(newest -> withBlockedWrites(newest, probed))
                         .orElseGet(() -> mergeFailures(probed, voters));
                 List<ServerHistory> histories =
                         all.stream().map(ProbeResult::history).toList();
@@ -124,6 +126,17 @@ public record ClusterView(
             }
         }
         return Optional.of(view);
+    }
+
+    /** A node needs several probes to find blocked writes, so the newest probe may lack what another node has found. */
+    private static ProbeResult withBlockedWrites(ProbeResult newest, List<ProbeResult> probes) {
+        return probes.stream()
+                .map(ProbeResult::server)
+                .filter(status -> newest.writable() && status.isSameRun(newest.server()))
+                .flatMap(status -> Stream.ofNullable(status.blockedWrites()))
+                .max(Comparator.comparingInt(ServerStatus.BlockedWrites::seconds))
+                .map(blocked -> newest.withStatus(newest.server().with(blocked)))
+                .orElse(newest);
     }
 
     /** The server of which a majority sees this address as a second address; null for none. */

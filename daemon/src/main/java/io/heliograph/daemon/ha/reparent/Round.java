@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The input of the rules for one round of a running reparent. Every action is idempotent, and the phase is in the log,
@@ -36,6 +37,7 @@ import java.util.stream.Stream;
  * @param probes this node's periodic probes
  * @param roles the reconciler, for the same reads
  * @param loss what is known about the last writes of the old master
+ * @param startOfBlockedWrites null unless the writes of the published master were blocked when it was last writable
  * @param isMasterDead whether the last monitoring round of the nodes has found the published master dead
  */
 public record Round(
@@ -45,6 +47,7 @@ public record Round(
         Roles roles,
         Attempt attempt,
         DataLoss loss,
+        @Nullable Step startOfBlockedWrites,
         ReplicatedState state,
         boolean isMasterDead,
         Now now) {
@@ -159,7 +162,9 @@ public record Round(
      */
     public Optional<Step> startOfOutage() {
         HostPort old = reparent().from();
-        if (reparent().isFailover() && !isReachable(old) && !probes.isReachable(old)) {
+        if (reparent().isFailover() && startOfBlockedWrites != null) {
+            return Optional.of(startOfBlockedWrites);
+        } else if (reparent().isFailover() && !isReachable(old) && !probes.isReachable(old)) {
             return Optional.of(loss.startOfOutage(old, now.millis()));
         }
         return state.isBlank(cluster) || (isReachable(old) && !at(old).writable())

@@ -36,4 +36,12 @@ class StatusQueriesTest {
         assertThat(StatusQueries.received(List.of(lost), MYSQL)).isEmpty();
         assertThat(StatusQueries.received(List.of(stopped, stopped), MARIADB)).isEmpty();
     }
+
+    @ParameterizedTest
+    @CsvSource({"42, 42", "-1, 0", "1; drop table t, 0", "99999999999999999999, 0"})
+    void when_a_server_names_the_holder_of_a_lock_then_only_a_single_number_counts(String id, long holder) {
+        assertThat(StatusQueries.onlyConnection(List.of(Map.of("id", id)))).isEqualTo(holder);
+        assertThat(StatusQueries.onlyConnection(List.of(Map.of("id", id), Map.of("id", "7"))))
+                .isZero();
+    }
 }

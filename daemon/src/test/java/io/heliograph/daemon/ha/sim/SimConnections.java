@@ -1,10 +1,12 @@
 package io.heliograph.daemon.ha.sim;
 
+import io.heliograph.daemon.db.CommitStall;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -58,6 +60,7 @@ final class SimConnections {
     private final SimNode.Process process;
     private final Map<HostPort, Monitor> monitors = new TreeMap<>(Comparator.comparing(HostPort::host));
     private final Map<SimServer, Admin> admins = new HashMap<>();
+    private final Map<HostPort, CommitStall> stalls = new HashMap<>();
 
     SimConnections(Simulation sim, SimNode node, SimNode.Process process) {
         this.sim = sim;
@@ -118,12 +121,22 @@ final class SimConnections {
                         return Outcome.failed(Outcome.State.UNREACHABLE, "connection reset");
                     }
                     used[0] = new Monitor(server, server.run(), openedAt);
-                    return !isOpen && server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(server.probe());
+                    return !isOpen && server.isOutOfConnections()
+                            ? tooManyConnections()
+                            : Outcome.ok(withBlockedWrites(address, server));
                 },
                 (Outcome<ServerStatus> outcome) -> {
                     monitors.compute(address, (unused, old) -> outcome.result().isPresent() ? used[0] : null);
                     done.accept(outcome);
                 });
+    }
+
+    private ServerStatus withBlockedWrites(HostPort address, SimServer server) {
+        ServerStatus status = server.probe();
+        long now = Duration.ofMillis(sim.now()).toNanos();
+        CommitStall stall = stalls.computeIfAbsent(address, unused -> new CommitStall());
+        BlockedWrites blocked = stall.observe(status, now) ? stall.addWaiters(server.waitingWrites(), now) : null;
+        return blocked == null ? status : status.with(blocked.withHolder(server.lockHolder));
     }
 
     void disconnect(HostPort address) {

@@ -42,9 +42,6 @@ public final class SimServer {
     public static final String NEWER_MYSQL = "8.4.2";
     static final String POSTGRESQL = "PostgreSQL 16";
 
-    /** A probe reports blocked writes once the master's position has not changed for this long. */
-    private static final long BLOCKED_WRITES_MILLIS = 5_000;
-
     private static final String EQUAL_IDS_ERROR = "Fatal error 1593: master and slave have equal server ids";
 
     /** InnoDB flushes its redo log at least this often ({@code innodb_flush_log_at_timeout}). */
@@ -197,7 +194,6 @@ public final class SimServer {
     private long lockOwner;
     private long clientGeneration;
     private long cloneGeneration;
-    private long lastCommitTime;
     private int loggedAtStart;
 
     // as a master
@@ -205,6 +201,7 @@ public final class SimServer {
     private boolean waitsForAcks;
     private boolean waitsWithoutReplicas = true;
     private boolean hasFallenBack;
+    private long receivedAcks;
     private int requiredAcks = 1;
     private long ackTimeoutMillis = SimServers.DAY_MILLIS;
 
@@ -249,6 +246,18 @@ public final class SimServer {
 
     private boolean isOutOfConnections;
     private MissingPrivileges missingPrivileges = MissingPrivileges.NONE;
+    private boolean hasGlobalLock;
+
+    /** The connection id that it reports for the holder of a global lock; 0 if it cannot tell. */
+    long lockHolder;
+
+    /** A client that waits for a global lock gives up after this time. */
+    long clientTimeoutMillis = 2_000;
+
+    /** The pause before that client tries again. */
+    long clientPauseMillis;
+
+    private long lockWaitEndsAt;
     private long diskFullSince = -1;
     private boolean isApplierBlocked;
     private boolean isApplierBroken;
@@ -348,6 +357,12 @@ public final class SimServer {
         if (!isRunning() || isDiskFull()) {
             return false;
         }
+        if (hasGlobalLock) {
+            if (servers.now() >= lockWaitEndsAt + clientPauseMillis) {
+                lockWaitEndsAt = servers.now() + clientTimeoutMillis;
+            }
+            return false;
+        }
         long last = isMariaDb ? Arrays.stream(logged).max().orElseThrow() : logged[idIndex];
         Transaction transaction = new Transaction(servers.nextTransactionId(), idIndex, last + 1, servers.now());
         log(transaction);
@@ -396,7 +411,6 @@ public final class SimServer {
 
     private void complete(Commit commit) {
         committed[idIndex] = commit.transaction.number();
-        lastCommitTime = servers.now();
         if (commit.client != null) {
             commit.client.accept(commit.transaction);
         }
@@ -648,6 +662,7 @@ public final class SimServer {
             for (int i = 0; i < from.waiting.size() && firstWaiting + i < sourcePosition; i++) {
                 // what the source skips, because the replica has it, waits for the ACK of a later transaction
                 if (firstWaiting + i < acknowledgedPosition) {
+                    from.receivedAcks += from.waiting.get(i).acks.get(index) ? 0 : 1;
                     from.waiting.get(i).acks.set(index);
                 }
             }
@@ -870,7 +885,6 @@ public final class SimServer {
     public void setWritable() {
         isReadOnlyPending = false;
         isWritable = true;
-        lastCommitTime = servers.now();
     }
 
     /**
@@ -896,6 +910,7 @@ public final class SimServer {
      * waiting.
      */
     public void killClients() {
+        hasGlobalLock = false;
         clientGeneration++;
         hasLongStatement = false;
         waiting.forEach(commit -> commit.client = null);
@@ -1154,6 +1169,7 @@ public final class SimServer {
             preparedAtCrash = Math.max(waiting.size(), recentWrites.isEmpty() ? 0 : 1);
         }
         state = next;
+        hasGlobalLock = false;
         isWritable = false;
         lock();
         clientGeneration++;
@@ -1272,6 +1288,11 @@ public final class SimServer {
         return diskFullSince >= 0;
     }
 
+    /** A client of this master holds {@code flush tables with read lock}, until it unlocks or is killed. */
+    void setGlobalLock(boolean isHeld) {
+        hasGlobalLock = isHeld;
+    }
+
     /** The applier runs, but waits for a lock, as during a backup. */
     public void setApplierBlocked(boolean isBlocked) {
         isApplierBlocked = isBlocked;
@@ -1316,20 +1337,28 @@ public final class SimServer {
 
     // ---- status
 
-    /** What a periodic probe reads: {@link #status}, plus the blocked writes and MySQL's heartbeats. */
+    /** What a periodic probe reads: {@link #status}, plus MySQL's heartbeats. */
     public ServerStatus probe() {
-        long now = servers.now();
-        long since = isDiskFull()
-                ? diskFullSince
-                : waiting.isEmpty() ? now : waiting.get(0).transaction.time();
-        if (!isWritable || now - Math.max(since, lastCommitTime) < BLOCKED_WRITES_MILLIS) {
-            return status(true);
+        return status(true);
+    }
+
+    /** The writes that wait in the process list; null for none. */
+    @Nullable
+    BlockedWrites waitingWrites() {
+        if (isDiskFull()) {
+            return waitingSince(BlockedWrites.Cause.FULL_DISK, diskFullSince);
+        } else if (!waiting.isEmpty()) {
+            return waitingSince(
+                    BlockedWrites.Cause.SEMI_SYNC_ACK,
+                    waiting.get(0).transaction.time());
         }
-        return status(true)
-                .with(new BlockedWrites(
-                        isDiskFull() ? BlockedWrites.Cause.FULL_DISK : BlockedWrites.Cause.SEMI_SYNC_ACK,
-                        Math.max(1, waiting.size()),
-                        (int) ((now - since) / 1000)));
+        return hasGlobalLock && servers.now() < lockWaitEndsAt
+                ? waitingSince(BlockedWrites.Cause.LOCK, lockWaitEndsAt - clientTimeoutMillis)
+                : null;
+    }
+
+    private BlockedWrites waitingSince(BlockedWrites.Cause cause, long time) {
+        return new BlockedWrites(cause, Math.max(1, waiting.size()), (int) ((servers.now() - time) / 1000), 0);
     }
 
     /** What a query on an open connection reads, whatever the {@link #state}. */
@@ -1533,6 +1562,7 @@ public final class SimServer {
         all.put("sync_binlog", flushesCommits ? "1" : "0");
         all.put("innodb_flush_log_at_trx_commit", flushesCommits ? "1" : "2");
         if (isMariaDb) {
+            all.put(ServerStatus.RECEIVED_ACKS, Long.toString(receivedAcks));
             all.put("rpl_status", truncatesAtRecovery ? "IDLE_SLAVE" : "AUTH_MASTER");
         }
         all.putAll(reportedSettings);

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.control.Query;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.net.HostPort;
@@ -36,6 +37,26 @@ class WireTest extends Scenario {
         sim.run(1_000);
         Report report = sim.leader().ask(new Query.OwnReport(Set.of(Simulation.ALIAS)));
         assertThat(report.deadMasters()).isNotEmpty();
+        assertTransmittedLikeJson(report);
+    }
+
+    @Test
+    void when_a_lock_blocks_writes_then_its_holder_reaches_the_other_nodes() throws IOException {
+        start(Setup.asynchronous(MYSQL, 3));
+        db1.lockHolder = 5_000_000_000L;
+        db1.setGlobalLock(true);
+        sim.run(10_000);
+        Report report = sim.leader().ask(new Query.OwnReport(Set.of(Simulation.ALIAS)));
+        ServerStatus master = Wire.transmit(report)
+                .clusters()
+                .get(Simulation.ALIAS)
+                .get(db1.address())
+                .server();
+        assertThat(master.blockedWrites().holder()).isEqualTo(db1.lockHolder);
+        assertTransmittedLikeJson(report);
+    }
+
+    private static void assertTransmittedLikeJson(Report report) throws IOException {
 
         ObjectMapper json = new ObjectMapper()
                 .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)

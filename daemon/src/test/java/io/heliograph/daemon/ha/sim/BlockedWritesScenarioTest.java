@@ -90,9 +90,12 @@ class BlockedWritesScenarioTest extends Scenario {
         db1.setGlobalLock(true);
         sim.run(60_000);
 
-        sim.nodes.get(2).restart();
+        for (SimNode restarted : sim.nodes) {
+            restarted.restart();
 
-        sim.expectAlways("the condition stays", 15_000, () -> showsCondition(sim.leader()));
+            sim.expectAlways("the condition stays", 10_000, () -> sim.nodes.stream()
+                    .allMatch(node -> node == restarted || showsCondition(node)));
+        }
     }
 
     enum Remedy {

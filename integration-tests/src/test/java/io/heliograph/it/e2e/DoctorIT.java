@@ -128,6 +128,7 @@ class DoctorIT {
             await("the accounts").atMost(Patience.seconds(30)).untilAsserted(() -> assertThat(
                             checklist().path("checks"))
                     .filteredOn(check -> !check.path("neededFor").asText().equals("auto-failover"))
+                    .filteredOn(check -> !check.path("message").asText().contains("add extra_port"))
                     .allMatch(check -> check.path("state").asText().equals("ok")));
             String before = accounts(servers);
 

@@ -53,7 +53,7 @@ await run sh -c 'systemctl status heliograph | grep -q "Restart needed for: raft
 await status_contains "dc1/configuration needs a restart"
 run sh -c 'cp -a /root/heliograph.yaml /etc/heliograph && echo "unknown: 1" >>/etc/heliograph/heliograph.yaml'
 ! run systemctl reload heliograph 2>/dev/null || fail "reload accepts an invalid configuration"
-await status_contains "Run: sudo -u heliograph heliograph check-config --config /etc/heliograph/heliograph.yaml"
+await status_contains "sudo -u heliograph heliograph check-config --config /etc/heliograph/heliograph.yaml"
 run cp -a /root/heliograph.yaml /etc/heliograph/
 operate kv get mysql/master/orders >/dev/null || fail "the node does not continue after an invalid configuration"
 

@@ -18,7 +18,7 @@ groups:
         annotations:
           summary: "The group has no leader that commits writes"
           description: "Masters cannot be changed in any data centre. A majority of the nodes must be up and connected."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/no-leader.md"
+          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/no-quorum.md"
       - alert: HeliographNoQuorum
         expr: heliograph_raft_has_quorum == 0
         for: 30s
@@ -26,60 +26,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has no connection to a majority"
           description: "It delivers the last state it received, but gets no new writes."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/no-leader.md"
-      - alert: HeliographStoreDown
-        expr: heliograph_store_up == 0
-        for: 30s
-        labels: { severity: warning }
-        annotations:
-          summary: "Store {{ $labels.store }} of {{ $labels.instance }} does not respond"
-          description: "Clients of this store may use an old master. Heliograph updates the store when it responds again."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/store-down.md"
-      - alert: HeliographStoreLag
-        expr: heliograph_store_lag_seconds > 30
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: "Store {{ $labels.store }} of {{ $labels.instance }} is {{ $value }} s behind"
-          description: "Clients of this store may use an old master. heliograph status shows the store's last error."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/store-outdated.md"
-      - alert: HeliographDrift
-        expr: heliograph_store_drifted > 0
-        for: 10m
-        labels: { severity: warning }
-        annotations:
-          summary: "Drift in store {{ $labels.store }}: {{ $value }} write sets differ"
-          description: "Another client changes these keys. Either drift is set to alert, or the keys are changed again after each repair."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/drift.md"
-      - alert: HeliographFenced
-        expr: heliograph_store_fenced == 1
-        for: 1m
-        labels: { severity: critical }
-        annotations:
-          summary: "Store {{ $labels.store }} of {{ $labels.instance }} is fenced: it holds newer revisions"
-          description: "Clients of this store do not get new masters. The group was rebuilt, or another group writes to the store too. Run heliograph adopt --dry-run."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/store-fenced.md"
-      - alert: HeliographRefused
-        expr: heliograph_store_parked == 1
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: "Store {{ $labels.store }} of {{ $labels.instance }} rejects some writes"
-          description: "Heliograph retries about once a minute. heliograph status shows the store's last error; often a permission is missing."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/store-lagging.md"
-      - alert: HeliographStoreProblem
-        expr: heliograph_store_problem == 1 and heliograph_store_up == 1
-        for: 10m
-        labels: { severity: warning }
-        annotations:
-          summary: "Store {{ $labels.store }} of {{ $labels.instance }} has a problem"
-          description: "heliograph status shows it. If a Consul service cannot be written, proxies that follow it stay with the old master."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/store-error.md"
+          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/no-quorum.md"
       - alert: HeliographMasterDead
         # while the group has no leader, keep firing for the last known condition
         expr: |
-          max by (job, cluster, condition) (heliograph_topology_condition{severity="critical"}) == 1
-          or max by (job, cluster, condition) (last_over_time(heliograph_topology_condition{severity="critical"}[1h])) == 1
+          max by (job, cluster, condition) (heliograph_cluster_condition{severity="critical"}) == 1
+          or max by (job, cluster, condition) (last_over_time(heliograph_cluster_condition{severity="critical"}[1h])) == 1
           unless on (job) max by (job) (min_over_time(heliograph_raft_is_leader[1m])) == 1
         for: 10s
         labels: { severity: critical }
@@ -88,14 +40,14 @@ groups:
           description: "heliograph cluster show {{ $labels.cluster }} shows the probe results and the next step."
           runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/{{ $labels.condition }}.md"
       - alert: HeliographTopology
-        # A running rebuild needs no operator, unlike a blocked or failed one.
+        # A running operation needs no operator.
         # HeliographFailoverNotReady reports a blocked failover. While the group has no leader, keep firing for the last known condition
         expr: |
           max by (job, cluster, condition) (
-            heliograph_topology_condition{severity="warning", condition!="rebuild-running"}
-            unless (heliograph_topology_condition{condition="failover-unavailable"} and on (job, instance, cluster) heliograph_failover_ready == 0)
+            heliograph_cluster_condition{severity="warning", condition!="operation-running"}
+            unless (heliograph_cluster_condition{condition="failover-unavailable"} and on (job, instance, cluster) heliograph_failover_ready == 0)
           ) == 1
-          or max by (job, cluster, condition) (last_over_time(heliograph_topology_condition{severity="warning", condition!="rebuild-running"}[1h])) == 1
+          or max by (job, cluster, condition) (last_over_time(heliograph_cluster_condition{severity="warning", condition!="operation-running"}[1h])) == 1
           unless on (job) max by (job) (min_over_time(heliograph_raft_is_leader[1m])) == 1
         for: 30s
         labels: { severity: warning }
@@ -119,40 +71,14 @@ groups:
           summary: "The leader changed {{ $value }} times in 15 minutes"
           description: "The network between the data centres, or a disk, is too slow for raft.election-timeout."
           runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/leader-flapping.md"
-      - alert: HeliographCertificateExpires
-        expr: heliograph_certificate_expiry_timestamp_seconds - time() < 14 * 86400
-        labels: { severity: warning }
+      - alert: HeliographNodeCondition
+        expr: heliograph_node_condition == 1
+        for: 30s
+        labels: { severity: "{{ $labels.severity }}" }
         annotations:
-          summary: "The {{ $labels.use }} certificate of {{ $labels.instance }} expires in less than two weeks"
-          description: "Then other nodes and clients reject it, and the node does not start with it. A renewed file is loaded without a restart."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/certificate-expires.md"
-      - alert: HeliographNodeWarning
-        # HeliographCertificateExpires already covers the node's own certificate
-        expr: |
-          heliograph_node_warning{condition!~"certificate-expires|notifications-failing"} == 1
-          or heliograph_node_warning{condition="certificate-expires"} == 1
-          unless on (job, instance) heliograph_certificate_expiry_timestamp_seconds - time() < 14 * 86400
-        for: 10s
-        labels: { severity: warning }
-        annotations:
-          summary: "{{ $labels.instance }}: {{ $labels.condition }}"
-          description: "The node works, but its next start or the next failover can fail. heliograph status says what to do."
+          summary: "{{ $labels.instance }}{{ with $labels.store }}, store {{ . }}{{ end }}: {{ $labels.condition }}"
+          description: "heliograph status shows what has happened, and the next step."
           runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/{{ $labels.condition }}.md"
-      - alert: HeliographNotificationsFailing
-        expr: heliograph_node_warning{condition="notifications-failing"} == 1
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: "Notifications of {{ $labels.instance }} do not arrive"
-          description: "A receiver fails or is too slow, so that a dead master can go unnoticed. heliograph status has the reason."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/notifications-failing.md"
-      - alert: HeliographNotificationRejected
-        expr: increase(heliograph_notifications_total{result="rejected"}[15m]) > 0
-        labels: { severity: warning }
-        annotations:
-          summary: "A receiver rejected {{ $value }} notifications"
-          description: "They are not sent again. The log of {{ $labels.instance }} has the response; heliograph notify --test sends a test."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/notifications-failing.md"
       - alert: HeliographLoginRejected
         expr: increase(heliograph_rejected_logins_total[15m]) > 0
         labels: { severity: warning }

@@ -9,16 +9,7 @@ tests:
       - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc1"}', values: '1x80' }
       - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc2"}', values: '0x80' }
       - { series: 'heliograph_raft_has_quorum{job="heliograph",instance="dc1"}', values: '1x80' }
-      - { series: 'heliograph_store_up{job="heliograph",instance="dc1",store="consul"}', values: '1x80' }
-      - { series: 'heliograph_store_lag_seconds{job="heliograph",instance="dc1",store="consul"}', values: '0x80' }
-      - { series: 'heliograph_store_drifted{job="heliograph",instance="dc1",store="consul"}', values: '0x80' }
-      - { series: 'heliograph_store_fenced{job="heliograph",instance="dc1",store="consul"}', values: '0x80' }
-      - { series: 'heliograph_store_parked{job="heliograph",instance="dc1",store="consul"}', values: '0x80' }
-      - { series: 'heliograph_store_problem{job="heliograph",instance="dc1",store="consul"}', values: '0x80' }
       - { series: 'heliograph_leader_changes_total{job="heliograph",instance="dc1"}', values: '1x80' }
-      - { series: 'heliograph_certificate_expiry_timestamp_seconds{job="heliograph",instance="dc1",use="http"}', values: '9000000x80' }
-      - { series: 'heliograph_notifications_total{job="heliograph",instance="dc1",result="accepted"}', values: '0+1x80' }
-      - { series: 'heliograph_notifications_total{job="heliograph",instance="dc1",result="rejected"}', values: '3x80' }
       - { series: 'heliograph_rejected_logins_total{job="heliograph",instance="dc1"}', values: '3x80' }
     promql_expr_test:
       - { expr: 'ALERTS', eval_time: 20m, exp_samples: [] }
@@ -29,17 +20,7 @@ tests:
       - { series: 'up{job="heliograph",instance="dc3"}', values: '0x80' }
       - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc1"}', values: '0x80' }
       - { series: 'heliograph_raft_has_quorum{job="heliograph",instance="dc1"}', values: '0x80' }
-      - { series: 'heliograph_store_up{job="heliograph",instance="dc1",store="consul"}', values: '0x80' }
-      - { series: 'heliograph_store_lag_seconds{job="heliograph",instance="dc1",store="consul"}', values: '0+15x80' }
-      - { series: 'heliograph_store_drifted{job="heliograph",instance="dc1",store="consul"}', values: '2x80' }
-      - { series: 'heliograph_store_fenced{job="heliograph",instance="dc1",store="consul"}', values: '1x80' }
-      - { series: 'heliograph_store_parked{job="heliograph",instance="dc1",store="consul"}', values: '1x80' }
-      - { series: 'heliograph_store_up{job="heliograph",instance="dc2",store="consul"}', values: '1x80' }
-      - { series: 'heliograph_store_problem{job="heliograph",instance="dc2",store="consul"}', values: '1x80' }
       - { series: 'heliograph_leader_changes_total{job="heliograph",instance="dc1"}', values: '0+1x80' }
-      - { series: 'heliograph_certificate_expiry_timestamp_seconds{job="heliograph",instance="dc1",use="http"}', values: '100000x80' }
-      - { series: 'heliograph_notifications_total{job="heliograph",instance="dc1",result="rejected"}', values: '0x60 1x20' }
-      - { series: 'heliograph_node_warning{job="heliograph",instance="dc1",condition="notifications-failing"}', values: '1x80' }
       - { series: 'heliograph_rejected_logins_total{job="heliograph",instance="dc1"}', values: '0x60 1x20' }
     promql_expr_test:
       - expr: 'count by (alertname, severity, instance) (ALERTS{alertstate="firing"})'
@@ -48,16 +29,7 @@ tests:
           - { value: 1, labels: '{alertname="HeliographNodeDown", severity="warning", instance="dc3"}' }
           - { value: 1, labels: '{alertname="HeliographNoLeader", severity="critical"}' }
           - { value: 1, labels: '{alertname="HeliographNoQuorum", severity="warning", instance="dc1"}' }
-          - { value: 1, labels: '{alertname="HeliographStoreDown", severity="warning", instance="dc1"}' }
-          - { value: 1, labels: '{alertname="HeliographStoreLag", severity="critical", instance="dc1"}' }
-          - { value: 1, labels: '{alertname="HeliographDrift", severity="warning", instance="dc1"}' }
-          - { value: 1, labels: '{alertname="HeliographFenced", severity="critical", instance="dc1"}' }
-          - { value: 1, labels: '{alertname="HeliographRefused", severity="warning", instance="dc1"}' }
-          - { value: 1, labels: '{alertname="HeliographStoreProblem", severity="warning", instance="dc2"}' }
           - { value: 1, labels: '{alertname="HeliographLeaderFlapping", severity="warning", instance="dc1"}' }
-          - { value: 1, labels: '{alertname="HeliographCertificateExpires", severity="warning", instance="dc1"}' }
-          - { value: 1, labels: '{alertname="HeliographNotificationsFailing", severity="warning", instance="dc1"}' }
-          - { value: 1, labels: '{alertname="HeliographNotificationRejected", severity="warning", instance="dc1"}' }
           - { value: 1, labels: '{alertname="HeliographLoginRejected", severity="warning", instance="dc1"}' }
 
   - name: a leader that commits nothing counts as no leader
@@ -79,11 +51,11 @@ tests:
     interval: 15s
     input_series:
       - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc1"}', values: '1x80' }
-      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="orders",condition="dead-master",severity="critical"}', values: '0x3 1x80' }
-      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc2",cluster="orders",condition="dead-master",severity="critical"}', values: '0x3 1x80' }
-      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="users",condition="no-replica",severity="warning"}', values: '0x3 1x80' }
-      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="users",condition="rebuild-running",severity="warning"}', values: '1x80' }
-      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="carts",condition="known",severity="ok"}', values: '1x80' }
+      - { series: 'heliograph_cluster_condition{job="heliograph",instance="dc1",cluster="orders",condition="dead-master",severity="critical"}', values: '0x3 1x80' }
+      - { series: 'heliograph_cluster_condition{job="heliograph",instance="dc2",cluster="orders",condition="dead-master",severity="critical"}', values: '0x3 1x80' }
+      - { series: 'heliograph_cluster_condition{job="heliograph",instance="dc1",cluster="users",condition="replication-stopped",severity="warning"}', values: '0x3 1x80' }
+      - { series: 'heliograph_cluster_condition{job="heliograph",instance="dc1",cluster="users",condition="operation-running",severity="warning"}', values: '1x80' }
+      - { series: 'heliograph_cluster_condition{job="heliograph",instance="dc1",cluster="carts",condition="known",severity="ok"}', values: '1x80' }
     alert_rule_test:
       - { eval_time: 1m, alertname: HeliographMasterDead, exp_alerts: [] }
       - { eval_time: 75s, alertname: HeliographTopology, exp_alerts: [] }
@@ -107,8 +79,8 @@ tests:
     input_series:
       - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc1"}', values: '1x11 0x80' }
       - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc2"}', values: '0x31 1x60' }
-      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="orders",condition="dead-master",severity="critical"}', values: '1x11 _x80' }
-      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="users",condition="no-replica",severity="warning"}', values: '1x11 _x80' }
+      - { series: 'heliograph_cluster_condition{job="heliograph",instance="dc1",cluster="orders",condition="dead-master",severity="critical"}', values: '1x11 _x80' }
+      - { series: 'heliograph_cluster_condition{job="heliograph",instance="dc1",cluster="users",condition="replication-stopped",severity="warning"}', values: '1x11 _x80' }
     promql_expr_test:
       - expr: 'count by (cluster) (ALERTS{alertstate="firing",cluster!=""})'
         eval_time: 7m
@@ -123,7 +95,7 @@ tests:
       - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc1"}', values: '1x80' }
       - { series: 'heliograph_raft_is_leader{job="heliograph",instance="dc2"}', values: '0x80' }
       - { series: 'heliograph_failover_ready{job="heliograph",instance="dc1",cluster="orders",auto="true"}', values: '0x40 1x40' }
-      - { series: 'heliograph_topology_condition{job="heliograph",instance="dc1",cluster="orders",condition="failover-unavailable",severity="warning"}', values: '1x40 stale' }
+      - { series: 'heliograph_cluster_condition{job="heliograph",instance="dc1",cluster="orders",condition="failover-unavailable",severity="warning"}', values: '1x40 stale' }
       - { series: 'heliograph_failover_ready{job="heliograph",instance="dc2",cluster="orders",auto="true"}', values: '1x80' }
       - { series: 'heliograph_failover_ready{job="heliograph",instance="dc1",cluster="users",auto="true"}', values: '1x80' }
       - { series: 'heliograph_failover_ready{job="heliograph",instance="dc2",cluster="users",auto="true"}', values: '0x80' }
@@ -136,17 +108,24 @@ tests:
           - { value: 1, labels: '{alertname="HeliographFailoverNotReady", cluster="orders"}' }
       - { expr: 'ALERTS', eval_time: 11m, exp_samples: [] }
 
-  - name: each warning of a node is one alert
+  - name: a condition of a node or a store fires after 30 seconds, with its own severity and runbook
+    external_labels: { runbooks_url: "https://dc1:3000" }
     interval: 15s
     input_series:
-      - { series: 'heliograph_node_warning{job="heliograph",instance="dc1",condition="configuration-invalid"}', values: '1x8' }
-      - { series: 'heliograph_node_warning{job="heliograph",instance="dc1",condition="configuration-changed"}', values: '0x8' }
-      - { series: 'heliograph_node_warning{job="heliograph",instance="dc1",condition="certificate-expires"}', values: '1x8' }
-      - { series: 'heliograph_certificate_expiry_timestamp_seconds{job="heliograph",instance="dc1",use="raft"}', values: '86400x8' }
-      - { series: 'heliograph_node_warning{job="heliograph",instance="dc2",condition="certificate-expires"}', values: '1x8' }
-    promql_expr_test:
-      - expr: 'count by (instance, condition) (ALERTS{alertname="HeliographNodeWarning",alertstate="firing"})'
-        eval_time: 1m
-        exp_samples:
-          - { value: 1, labels: '{instance="dc1", condition="configuration-invalid"}' }
-          - { value: 1, labels: '{instance="dc2", condition="certificate-expires"}' }
+      - { series: 'heliograph_node_condition{job="heliograph",instance="dc1",condition="certificate-expiry",severity="warning"}', values: '1x8' }
+      - { series: 'heliograph_node_condition{job="heliograph",instance="dc2",store="consul",condition="store-down",severity="critical"}', values: '1x8' }
+    alert_rule_test:
+      - { eval_time: 15s, alertname: HeliographNodeCondition, exp_alerts: [] }
+      - eval_time: 1m
+        alertname: HeliographNodeCondition
+        exp_alerts:
+          - exp_labels: { job: heliograph, instance: dc1, condition: certificate-expiry, severity: warning }
+            exp_annotations:
+              summary: "dc1: certificate-expiry"
+              description: "heliograph status shows what has happened, and the next step."
+              runbook_url: "https://dc1:3000/docs/runbooks/certificate-expiry.md"
+          - exp_labels: { job: heliograph, instance: dc2, store: consul, condition: store-down, severity: critical }
+            exp_annotations:
+              summary: "dc2, store consul: store-down"
+              description: "heliograph status shows what has happened, and the next step."
+              runbook_url: "https://dc1:3000/docs/runbooks/store-down.md"

@@ -6,12 +6,14 @@ import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Monitoring;
+import io.heliograph.command.Remedy;
 import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.auth.Tokens;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.ConfigurationException;
-import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.config.Reload;
 import io.heliograph.daemon.config.ReloadingTokens;
 import io.heliograph.daemon.db.client.DatabaseProbe;
@@ -23,10 +25,10 @@ import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
+import io.heliograph.daemon.health.HealthCollector;
 import io.heliograph.daemon.http.HttpApi;
 import io.heliograph.daemon.http.server.ApiServer;
 import io.heliograph.daemon.http.server.AuditLog;
-import io.heliograph.daemon.http.v1.StatusApi;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.log.Logging;
 import io.heliograph.daemon.masters.AddressRefresher;
@@ -229,7 +231,7 @@ public final class Daemon implements AutoCloseable {
             };
         });
         sighup.attach(() -> reloadOnSignal(reload));
-        StatusApi status =
+        HealthCollector health =
                 HttpApi.serve(server, node, epochs, writes, metrics, reload, reload::latest, controller, tokens);
 
         delivery.setQuorumCheck(
@@ -246,7 +248,7 @@ public final class Daemon implements AutoCloseable {
                         () -> newer.round(keep -> writes.commit(keep, Runnable::run))))
                 .start();
         if (!receivers.isEmpty()) {
-            startNotifier(notifier, new Problems(log, controller::conditions, status::problemsOfNodes), writes, parts);
+            startNotifier(notifier, new Problems(log, () -> health.nodes().join(), health::clusters), writes, parts);
         }
         parts.add(new StartupCatchUp(log, delivery::open)).start();
         LOG.info(
@@ -407,17 +409,19 @@ public final class Daemon implements AutoCloseable {
                 written);
     }
 
-    private static List<NodeWarning> warnings(
+    private static List<ActiveCondition> warnings(
             NewerMasters newer, SelfCheck check, Notifier notifier, WriteService writes, LiveController controller) {
-        Optional<NodeWarning> dns =
-                writes.addressWarning().map(reason -> new NodeWarning(NodeWarning.Kind.DNS_MISMATCH, reason, ""));
+
         return Stream.of(
                         newer.warnings().stream(),
                         check.warnings().stream(),
-                        Stream.of(new NodeWarning(NodeWarning.Kind.PROBES_LATE, ConditionText.PROBES_LATE, ""))
+                        Stream.of(ActiveCondition.of(
+                                        Condition.PROBES_LATE,
+                                        ConditionText.PROBES_LATE,
+                                        Remedy.of("Give the node more CPU, or raise topology.interval.")))
                                 .filter(warning -> controller.isOverloaded()),
                         notifier.warnings().stream(),
-                        dns.stream())
+                        writes.addressWarning().stream())
                 .flatMap(each -> each)
                 .toList();
     }
@@ -434,7 +438,7 @@ public final class Daemon implements AutoCloseable {
         metrics.watchHistory(
                 () -> node.state().history().all(),
                 alias -> node.state().clusters().get(alias).isPresent());
-        metrics.watchWarnings(node.warnings());
+
         metrics.watchWaits(node.delivery()::waits);
         Configuration.HttpTls http = node.configuration().http().tls();
         TlsFiles raft = node.configuration().raft().tls();

@@ -241,7 +241,8 @@ class ArchitectureTest {
     @Test
     void when_a_layer_of_the_controller_uses_another_then_only_a_lower_one() {
         List<String> layers = Stream.concat(
-                        Stream.of(DAEMON + ".db"), CORE.stream().map(name -> HA + "." + name))
+                        Stream.of(DAEMON + ".condition", DAEMON + ".db"),
+                        CORE.stream().map(name -> HA + "." + name))
                 .toList();
         for (int i = 0; i < layers.size(); i++) {
             hold(in(layers.get(i))
@@ -361,9 +362,8 @@ class ArchitectureTest {
 
     @Test
     void when_a_handler_reads_or_writes_json_then_through_records() {
-        GivenClassesConjunction handlers = in(DAEMON + ".http.v1", DAEMON + ".http.write", DAEMON + ".admin")
-                .and()
-                .haveNameNotMatching(".*\\.(NodesApi|StatusApi|OverviewApi|Headline|OldMaster)(\\$.*)?");
+        GivenClassesConjunction handlers =
+                in(DAEMON + ".http.v1", DAEMON + ".http.write", DAEMON + ".admin", DAEMON + ".health");
         hold(handlers.should().dependOnClassesThat().resideInAnyPackage("com.fasterxml.jackson.databind.."));
         hold(handlers.should()
                 .callMethodWhere(

@@ -542,11 +542,24 @@ public final class BinaryFormat {
         writeString(out, wait.name());
         writeOptionalHostPort(out, wait.server());
         writeString(out, wait.message());
-        writeString(out, wait.command());
+        writeString(out, wait.remedy().step());
+        writeString(out, wait.remedy().command());
+        writeOptional(out, wait.remedy().lastResort(), (unused, last) -> {
+            writeString(out, last.step());
+            writeString(out, last.command());
+            writeString(out, last.cost());
+        });
     }
 
     private static Reparent.Wait readWait(DataInputStream in) throws IOException {
-        return new Reparent.Wait(readString(in), readOptionalHostPort(in), readString(in), readString(in));
+        return new Reparent.Wait(readString(in), readOptionalHostPort(in), readString(in), readRemedy(in));
+    }
+
+    private static Remedy readRemedy(DataInputStream in) throws IOException {
+        return new Remedy(
+                readString(in),
+                readString(in),
+                in.readBoolean() ? new Remedy.LastResort(readString(in), readString(in), readString(in)) : null);
     }
 
     static Reparent.Progress readProgress(DataInputStream in) throws IOException {

@@ -195,9 +195,8 @@ public record Reparent(
      *
      * @param name the name of the blocker in the API, such as {@code hook-veto}
      * @param server null for the cluster
-     * @param command a complete command that ends the wait; may be empty
      */
-    public record Wait(String name, @Nullable HostPort server, String message, String command) {}
+    public record Wait(String name, @Nullable HostPort server, String message, Remedy remedy) {}
 
     /**
      * @throws IllegalArgumentException if the reason is too long

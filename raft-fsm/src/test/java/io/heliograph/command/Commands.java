@@ -78,7 +78,7 @@ final class Commands {
             new Reparent.Progress(
                     Set.of(Reparent.Fact.values()),
                     "failed",
-                    new Reparent.Wait("hook-veto", IPV4.address(), "why", "run")),
+                    new Reparent.Wait("hook-veto", IPV4.address(), "why", Remedy.ofLastResort("do", "run", "cost"))),
             "db1 is off",
             "alice",
             List.of(new Step(1_700_000_000_000L, Step.Type.FENCED, "db1")));
@@ -110,7 +110,7 @@ final class Commands {
                                             new Rebuild.Erasure(
                                                     3, IPV6.address(), "1700000001", "0-1:1-8", "earlier", true),
                                             new Rebuild.Progress(5, 6),
-                                            new Reparent.Wait("no-donor", null, "why", "run"),
+                                            new Reparent.Wait("no-donor", null, "why", Remedy.of("do", "run")),
                                             List.of(new Step(1_700_000_000_000L, Step.Type.SAVED, "file"))))),
                     IPV6.address(),
                     ServerState.INITIAL
@@ -300,7 +300,7 @@ final class Commands {
                                 : new Reparent.Progress(
                                         Set.of(Reparent.Fact.FENCE_SUCCEEDED),
                                         text,
-                                        new Reparent.Wait(text, null, text, text)),
+                                        new Reparent.Wait(text, null, text, Remedy.of(text, text))),
                         text,
                         text,
                         List.of(new Step(number, Step.Type.STARTED, text))));

@@ -1,6 +1,6 @@
 package io.heliograph.daemon.admin;
 
-import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
@@ -21,8 +21,7 @@ public record ReportedPromotion(LiveController controller, String alias, HostPor
                 && !state.isBlank(cluster)
                 && controller
                         .status(alias)
-                        .filter(status ->
-                                status.has(Condition.IDENTITY_CHANGED) || status.has(Condition.MISSING_TRANSACTIONS))
+                        .filter(status -> status.has(Condition.DATA_CHANGED))
                         .isEmpty();
         return isPublished || (generation > 0 && generation < cluster.generation());
     }

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.Progress;
 import io.heliograph.daemon.cli.terminal.Table;
 import java.util.List;
@@ -84,7 +85,12 @@ final class AbortCommand extends ClientCommand {
                         server.hasNonNull("source") ? replication(server) : "",
                         server.path("note").asText()));
         print(table);
-        printLine("next: " + response.path("nextStep").asText());
+        if (!response.path("problems").isEmpty()) {
+            printLine("");
+            ApiClient api = api();
+            response.path("problems")
+                    .forEach(each -> ProblemText.lines(each, api).forEach(this::printLine));
+        }
     }
 
     private static String replication(JsonNode server) {

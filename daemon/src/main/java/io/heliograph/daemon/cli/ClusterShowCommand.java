@@ -7,7 +7,6 @@ import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -31,11 +30,11 @@ final class ClusterShowCommand extends ClientCommand {
         if (printedAsJson(cluster)) {
             return ExitCodes.DONE;
         }
-        JsonNode conditions = cluster.path("conditions");
-        boolean isListed = !conditions.isEmpty() && !cluster.hasNonNull("proposal");
+        JsonNode problems = cluster.path("problems");
+        boolean isListed = !problems.isEmpty() && !cluster.hasNonNull("proposal");
         printLine(
                 "master " + cluster.path("master").asText() + (isListed ? "" : suffix(": ", cluster.path("message"))));
-        conditions.forEach(this::printCondition);
+        problems.forEach(each -> ProblemText.lines(each, api).forEach(this::printLine));
         if (cluster.path("blank").asBoolean()) {
             printLine("the keys are empty until a master is published");
         }
@@ -47,16 +46,6 @@ final class ClusterShowCommand extends ClientCommand {
             printServers(new ReplicationTree(topology));
         }
         return ExitCodes.DONE;
-    }
-
-    private void printCondition(JsonNode condition) {
-        String message = condition.path("message").asText();
-        String command = condition.path("command").asText();
-        printLine(condition.path("severity").asText().toUpperCase(Locale.ROOT) + " "
-                + condition.path("name").asText() + ": " + message);
-        if (!command.equals("heliograph cluster show " + alias) && !message.contains(command)) {
-            printLine("  run: " + command);
-        }
     }
 
     private void printOperation(JsonNode topology) {

@@ -98,12 +98,12 @@ final class ClusterText {
         return lines;
     }
 
-    /** One line per blocker, with its name and its command. */
+    /** One item for each blocker, with its name and its remedy. */
     static List<String> blockers(JsonNode parent) {
         return parent.path("blockers")
                 .valueStream()
                 .map(blocker -> blocker.path("name").asText() + ": "
-                        + blocker.path("message").asText() + suffix("; run ", blocker.path("command")))
+                        + blocker.path("message").asText() + ProblemText.inOneLine(blocker.path("remedy")))
                 .toList();
     }
 

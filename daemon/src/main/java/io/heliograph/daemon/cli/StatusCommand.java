@@ -8,7 +8,6 @@ import io.heliograph.daemon.cli.terminal.Table;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -21,7 +20,7 @@ import picocli.CommandLine.Option;
 final class StatusCommand extends ClientCommand {
 
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(2);
-    private static final int MAX_PROBLEMS = 20;
+    private static final int MAX_PROBLEMS = 10;
     /** Severities by exit code of {@code --check}. */
     private static final List<String> CHECK_RESULTS = List.of("ok", "warning", "critical");
 
@@ -75,7 +74,9 @@ final class StatusCommand extends ClientCommand {
             JsonNode headline = status.path("headline");
             int problems = status.path("problems").size();
             if (!printedAsJson(status)) {
-                printCheck(sentence(headline, problems > 1 ? " (1 of " + problems + " problems)" : ""));
+                printCheck(ProblemText.severity(headline) + (problems > 1 ? " (1 of " + problems + " problems)" : "")
+                        + ": " + headline.path("text").asText()
+                        + (problems == 0 ? "" : ProblemText.summary(status.at("/problems/0"))));
             }
             int result = CHECK_RESULTS.indexOf(headline.path("severity").asText());
             return result < 0 ? CHECK_UNKNOWN : result;
@@ -91,12 +92,6 @@ final class StatusCommand extends ClientCommand {
     /** In plugin output, {@code |} starts the performance data. */
     private void printCheck(String line) {
         printLine(line.replace('|', '/'));
-    }
-
-    private static String sentence(JsonNode statement, String note) {
-        String advice = statement.path("advice").asText();
-        return statement.path("severity").asText().toUpperCase(Locale.ROOT) + note + ": "
-                + statement.path("text").asText() + (advice.isEmpty() ? "" : ": " + advice);
     }
 
     private int show() {
@@ -115,26 +110,21 @@ final class StatusCommand extends ClientCommand {
         return hasLeader(nodes) ? ExitCodes.DONE : ExitCodes.NOT_REACHABLE;
     }
 
-    /** The headline replaces the first problem. */
     private void printProblems(JsonNode status, ApiClient api) {
-        printProblem(status.path("headline"), api);
         JsonNode problems = status.path("problems");
-        for (int i = 1; i < Math.min(problems.size(), MAX_PROBLEMS); i++) {
-            printProblem(problems.path(i), api);
-        }
-        if (problems.size() > MAX_PROBLEMS) {
-            printLine("and " + (problems.size() - MAX_PROBLEMS)
+        List<String> notes = new ArrayList<>();
+        if (problems.isEmpty()) {
+            notes.add("OK: " + status.at("/headline/text").asText());
+        } else if (problems.size() > MAX_PROBLEMS) {
+            notes.add("and " + (problems.size() - MAX_PROBLEMS)
                     + " more problems; see heliograph status --check --output json");
         }
-        status.path("pauses").forEach(pause -> printLine("PAUSED: " + pause.asText()));
-        out().println();
-    }
-
-    private void printProblem(JsonNode statement, ApiClient api) {
-        printLine(sentence(statement, ""));
-        String runbook = statement.path("runbook").asText();
-        if (!runbook.isEmpty()) {
-            printLine("  runbook: " + api.urlOf(runbook));
+        status.path("pauses").forEach(pause -> notes.add("PAUSED: " + pause.asText()));
+        problems.valueStream().limit(MAX_PROBLEMS).forEach(each -> ProblemText.lines(each, api)
+                .forEach(this::printLine));
+        notes.forEach(this::printLine);
+        if (!notes.isEmpty()) {
+            out().println();
         }
     }
 
@@ -170,12 +160,6 @@ final class StatusCommand extends ClientCommand {
             if (!node.path("standingNote").asText().isEmpty()) {
                 printLine(node.path("id").asText() + ": "
                         + node.path("standingNote").asText());
-            }
-            if (node.path("role").asText().equals("leader")
-                    && !node.path("mastersWithoutAddress").isEmpty()) {
-                List<String> aliases = ApiClient.strings(node.path("mastersWithoutAddress"));
-                printLine("masters without an IP address: " + String.join(", ", aliases)
-                        + "; when their hosts can be resolved, run 'heliograph submit'");
             }
         }
     }

@@ -180,7 +180,11 @@ public enum Prerequisite {
 
     /** Adds the reason and the remedy to a finding. */
     public String explain(String finding) {
-        return finding + ", so " + reason + "; " + remedy;
+        return withReason(finding) + "; " + remedy;
+    }
+
+    public String withReason(String finding) {
+        return finding + ", so " + reason;
     }
 
     // ---- the checks

@@ -293,7 +293,7 @@ public final class Delivery implements AutoCloseable {
     }
 
     /** {@code NODE/STORE} if this node is the standby writer of the store. */
-    Optional<String> standbyFor(String store) {
+    public Optional<String> standbyFor(String store) {
         return Optional.ofNullable(standbys.get(store));
     }
 

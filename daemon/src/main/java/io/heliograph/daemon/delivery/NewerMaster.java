@@ -3,7 +3,9 @@ package io.heliograph.daemon.delivery;
 import io.heliograph.command.Command.KeepMaster;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Master;
-import io.heliograph.daemon.config.NodeWarning;
+import io.heliograph.command.Remedy;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.layout.StoredMaster;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
@@ -46,29 +48,34 @@ public record NewerMaster(
     }
 
     /** What the operator must decide; empty if the group takes the master over by itself. */
-    public Optional<NodeWarning> warning() {
+    public Optional<ActiveCondition> warning() {
         if (master().isPresent()) {
             return Optional.empty();
         }
+        return Optional.of(ActiveCondition.of(
+                Condition.STORE_CONFLICT,
+                "store " + store + " has " + text() + " for " + alias + ", which is newer than the snapshot",
+                remedy()));
+    }
+
+    private Remedy remedy() {
         String publish = (known == null ? "heliograph cluster add " : "heliograph publish ") + alias + " ";
-        String found = "store " + store + " has " + text() + " for " + alias + ", which is newer than the snapshot; ";
+        Remedy find = Remedy.of("Find the master, and name it with " + publish + "HOST:PORT.");
         if (stored == null) {
-            return warning(
-                    found + "remove the cluster, or publish its master",
-                    "heliograph cluster remove " + alias + " --delete-keys");
+            return find.or(Remedy.ofLastResort(
+                    "If the cluster is retired, remove it.",
+                    "heliograph cluster remove " + alias + " --delete-keys",
+                    "Its keys are deleted in every store."));
         }
         Optional<HostPort> address = stored.address();
         if (address.isPresent()) {
-            return warning(found + "publish it to the other stores", publish + address.get());
+            return Remedy.of("Publish that master to the other stores.", publish + address.get());
         }
         return known == null || !stored.isBlank()
-                ? warning(found + "find the master, then run " + publish + "HOST:PORT", "")
-                : warning(
-                        found + "check that " + known.address() + " is still the master, or name the new one instead",
-                        publish + known.address());
-    }
-
-    private static Optional<NodeWarning> warning(String reason, String command) {
-        return Optional.of(new NodeWarning(NodeWarning.Kind.RESTORE_CONFLICT, reason, command));
+                ? find
+                : find.or(Remedy.ofLastResort(
+                        "Publish the master that the snapshot names.",
+                        publish + known.address(),
+                        "If it has been replaced since, applications write to the wrong server."));
     }
 }

@@ -2,7 +2,7 @@ package io.heliograph.daemon.delivery;
 
 import io.heliograph.command.Command.KeepMaster;
 import io.heliograph.command.Master;
-import io.heliograph.daemon.config.NodeWarning;
+import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.fsm.DesiredState;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
@@ -154,7 +154,7 @@ public final class NewerMasters {
     }
 
     /** The first {@value #MAX_WARNINGS} clusters that need the operator. */
-    public List<NodeWarning> warnings() {
+    public List<ActiveCondition> warnings() {
         DesiredState desired = state.get().desired();
         return found.values().stream()
                 .flatMap(List::stream)

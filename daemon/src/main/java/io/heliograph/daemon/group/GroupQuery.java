@@ -12,6 +12,7 @@ import io.heliograph.raft.ReplicatedLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -49,6 +50,7 @@ public final class GroupQuery<Q, A> {
     private static final JsonMapper JSON = JsonMapper.builder()
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .addMixIn(HostPort.class, HostPortText.class)
+            .addMixIn(Instant.class, InstantText.class)
             .build();
 
     private static final ThreadPoolExecutor EXECUTOR = executor();
@@ -63,6 +65,19 @@ public final class GroupQuery<Q, A> {
         @JsonCreator
         static @Nullable HostPort parse(String unused) {
             return null; // Jackson calls the method of HostPort
+        }
+    }
+
+    /** Jackson mix-in that encodes a time as a JSON string. */
+    interface InstantText {
+
+        @Override
+        @JsonValue
+        String toString();
+
+        @JsonCreator
+        static @Nullable Instant parse(CharSequence unused) {
+            return null; // Jackson calls the method of Instant
         }
     }
 

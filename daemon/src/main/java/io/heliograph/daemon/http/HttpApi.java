@@ -9,6 +9,7 @@ import io.heliograph.daemon.config.Reload;
 import io.heliograph.daemon.debug.NodeReport;
 import io.heliograph.daemon.delivery.StoreEpochs;
 import io.heliograph.daemon.ha.runtime.LiveController;
+import io.heliograph.daemon.health.HealthCollector;
 import io.heliograph.daemon.http.orchestrator.OrchestratorClustersApi;
 import io.heliograph.daemon.http.orchestrator.OrchestratorInstancesApi;
 import io.heliograph.daemon.http.orchestrator.OrchestratorRaftApi;
@@ -30,7 +31,6 @@ import io.heliograph.daemon.http.v1.HealthApi;
 import io.heliograph.daemon.http.v1.HistoryApi;
 import io.heliograph.daemon.http.v1.LeaderApi;
 import io.heliograph.daemon.http.v1.MembersApi;
-import io.heliograph.daemon.http.v1.NodesApi;
 import io.heliograph.daemon.http.v1.NotifyApi;
 import io.heliograph.daemon.http.v1.OverviewApi;
 import io.heliograph.daemon.http.v1.PausesApi;
@@ -64,7 +64,7 @@ public final class HttpApi {
      * @param reloaded returns the configuration as of the last reload
      * @return the state of the group, for notifications
      */
-    public static StatusApi serve(
+    public static HealthCollector serve(
             ApiServer server,
             LocalNode node,
             StoreEpochs epochs,
@@ -74,18 +74,28 @@ public final class HttpApi {
             Supplier<Configuration> reloaded,
             LiveController controller,
             KnownTokens tokens) {
-        NodesApi nodes = new NodesApi(node);
+        HealthCollector health = new HealthCollector(
+                new HealthCollector.Sources(
+                        node.configuration(),
+                        node.log(),
+                        node.machine(),
+                        node.delivery(),
+                        node.deliveryCheck(),
+                        node.caughtUp(),
+                        node.warnings()),
+                controller);
+        metrics.watchProblems(health::localProblems);
         WriteHandler writes = new WriteHandler(node, server.threads());
         MembersApi members = new MembersApi(node, writes);
-        EventsApi events = new EventsApi(node, nodes);
+        EventsApi events = new EventsApi(node, health);
 
         ClusterJson json = new ClusterJson(node, controller);
         DryRuns dryRuns = new DryRuns(node, controller);
         ClusterSetup setup = new ClusterSetup(node.id(), node::state, controller, service);
         Declarations declarations = new Declarations(node.id(), node::state, controller, service, setup);
         Router router = new Router();
-        nodes.addTo(router);
-        StatusApi status = new StatusApi(node, nodes, controller);
+
+        StatusApi status = new StatusApi(health);
         status.addTo(router);
         new ClustersApi(
                         node,
@@ -116,7 +126,7 @@ public final class HttpApi {
         new TokensApi(node, service, writes, tokens, InstantSource.system()).addTo(router);
         PendingApi pending = new PendingApi(node);
         pending.addTo(router);
-        new OverviewApi(node, nodes, pending, controller).addTo(router);
+        new OverviewApi(node, status, pending, controller).addTo(router);
         events.addTo(router);
         new HealthApi(node, controller, metrics).addTo(router);
         new ReloadApi(reload).addTo(router);
@@ -134,6 +144,6 @@ public final class HttpApi {
         };
         server.serve(router, endWaits, metrics::requestCompleted);
         server.threads().execute(ClustersApi::prepare);
-        return status;
+        return health;
     }
 }

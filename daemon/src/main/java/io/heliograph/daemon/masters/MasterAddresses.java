@@ -3,6 +3,9 @@ package io.heliograph.daemon.masters;
 import static io.heliograph.daemon.masters.AddressResolver.ResolvedAddresses.NONE;
 
 import io.heliograph.command.Master;
+import io.heliograph.command.Remedy;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.masters.AddressResolver.ResolvedAddresses;
 import io.heliograph.fsm.RegisteredCluster;
@@ -90,12 +93,14 @@ final class MasterAddresses {
 
     /** This node's answers, without the hosts that it cannot resolve. */
     private CompletableFuture<Map<String, ResolvedAddresses>> lookUp(Set<String> hosts) {
-        return resolver.lookUp(hosts, TIMEOUT).thenApply(lookups -> {
-            Map<String, ResolvedAddresses> found = new HashMap<>();
-            lookups.forEach((host, each) -> each.filter(addresses -> !addresses.equals(NONE))
-                    .ifPresent(addresses -> found.put(host, addresses)));
-            return found;
-        });
+        return resolver.lookUp(hosts, TIMEOUT).thenApply(MasterAddresses::withoutFailures);
+    }
+
+    private static Map<String, ResolvedAddresses> withoutFailures(Map<String, Optional<ResolvedAddresses>> lookups) {
+        Map<String, ResolvedAddresses> found = new HashMap<>();
+        lookups.forEach((host, each) ->
+                each.filter(addresses -> !addresses.equals(NONE)).ifPresent(addresses -> found.put(host, addresses)));
+        return found;
     }
 
     private static Set<String> hosts(Stream<Master> masters) {
@@ -268,8 +273,9 @@ final class MasterAddresses {
      * @return by alias, the masters whose addresses must be republished
      */
     Map<String, Master> refresh(List<RegisteredCluster> clusters) {
-        Map<String, ResolvedAddresses> own =
-                lookUp(hosts(clusters.stream().map(RegisteredCluster::master))).join();
+        Map<String, Optional<ResolvedAddresses>> lookups =
+                resolver.resolve(hosts(clusters.stream().map(RegisteredCluster::master)), TIMEOUT);
+        Map<String, ResolvedAddresses> own = withoutFailures(lookups);
         Map<String, Master> changed = new TreeMap<>();
         List<RegisteredCluster> doubtful = new ArrayList<>();
         for (RegisteredCluster cluster : clusters) {
@@ -278,6 +284,9 @@ final class MasterAddresses {
             if (mine != null
                     && (isDoubtful(master, own) || ResolvedAddresses.of(master).equals(NONE))) {
                 doubtful.add(cluster);
+            } else if (Optional.of(NONE).equals(lookups.get(master.address().host()))
+                    && !ResolvedAddresses.of(master).equals(NONE)) {
+                mismatches.put(cluster.alias(), new Mismatch(master, NONE)); // the name has stopped resolving
             } else {
                 mismatches.remove(cluster.alias());
             }
@@ -309,10 +318,10 @@ final class MasterAddresses {
     }
 
     /**
-     * The masters that this node resolves to a host-local address, or to another than the published one, and the next
-     * step.
+     * The masters that this node resolves to no address, to a host-local one, or to another than the published one, and
+     * the next step.
      */
-    Optional<String> warning() {
+    Optional<ActiveCondition> warning() {
         List<String> lines = new ArrayList<>();
         mismatches.forEach((alias, mismatch) -> {
             ResolvedAddresses published = ResolvedAddresses.of(mismatch.published);
@@ -320,16 +329,19 @@ final class MasterAddresses {
                     .clusters()
                     .get(alias)
                     .filter(cluster -> cluster.master().equals(mismatch.published))
-                    .ifPresent(cluster -> lines.add(
-                            mismatch.published.address().host() + " (master of " + alias + ") to " + mismatch.own
-                                    + (mismatch.own.isHostLocal() ? ", which is local to its machine" : "")
-                                    + ", and " + (published.equals(NONE) ? "no address" : published)
-                                    + " is published"));
+                    .ifPresent(cluster -> lines.add(mismatch.published.address().host() + " (master of " + alias
+                            + ") to " + (mismatch.own.equals(NONE) ? "no address" : mismatch.own)
+                            + (mismatch.own.isHostLocal() ? ", which is local to its machine" : "")
+                            + ", and " + (published.equals(NONE) ? "no address" : published)
+                            + " is published"));
         });
         String self = log.status().self();
         return lines.isEmpty()
                 ? Optional.empty()
-                : Optional.of(self + " resolves " + abridged(lines, "; ") + "; correct /etc/hosts or DNS on " + self
-                        + ", or, if its answer is right, on the other nodes");
+                : Optional.of(ActiveCondition.of(
+                        Condition.DNS_FAILURE,
+                        "the node " + self + " resolves " + abridged(lines, "; "),
+                        Remedy.of("Correct DNS or /etc/hosts on " + self
+                                + ". If its answer is right, correct them on the other nodes.")));
     }
 }

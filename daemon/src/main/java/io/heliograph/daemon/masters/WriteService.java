@@ -21,6 +21,7 @@ import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Master;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.masters.AddressResolver.ResolvedAddresses;
 import io.heliograph.daemon.masters.MasterAddresses.Purpose;
 import io.heliograph.daemon.masters.MasterAddresses.Resolved;
@@ -355,7 +356,7 @@ public final class WriteService {
      * One line for the status if this node resolves a master to a suspect address; as of {@link #refreshAddresses}.
      * Does not block.
      */
-    public Optional<String> addressWarning() {
+    public Optional<ActiveCondition> addressWarning() {
         return addresses.warning();
     }
 

@@ -1,12 +1,13 @@
 package io.heliograph.daemon.metrics;
 
 import io.heliograph.command.Step;
-import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.config.Version;
 import io.heliograph.daemon.delivery.DeliveryMetrics;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.health.Problem;
+import io.heliograph.daemon.health.Subject;
 import io.heliograph.daemon.text.SafeText;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.kv.StoreResult;
@@ -29,11 +30,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -75,8 +78,11 @@ public final class Metrics implements DeliveryMetrics {
 
     private final PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     private final Counter leaderChanges;
-    private final MultiGauge conditions = MultiGauge.builder("heliograph.topology.condition")
-            .description("1 for each monitored cluster with a condition")
+    private final MultiGauge clusterConditions = MultiGauge.builder("heliograph.cluster.condition")
+            .description("1 for each condition of a cluster")
+            .register(registry);
+    private final MultiGauge nodeConditions = MultiGauge.builder("heliograph.node.condition")
+            .description("1 for each condition of this node, or of one of its stores")
             .register(registry);
     private final MultiGauge readiness = MultiGauge.builder("heliograph.failover.ready")
             .description("1 if the cluster would fail over now, 0 if that is blocked")
@@ -88,6 +94,7 @@ public final class Metrics implements DeliveryMetrics {
             .description("Replication lag of each monitored replica; NaN if unknown")
             .register(registry);
     private volatile Supplier<Map<String, Map<HostPort, Integer>>> lags = Map::of;
+    private Supplier<List<Problem>> problems = List::of;
     private Supplier<Map<String, ClusterStatus>> topology = Map::of;
     private Predicate<String> isAutomatic = alias -> false;
     private final Map<MultiGauge, ToDoubleFunction<StoreStatus>> storeGauges = new LinkedHashMap<>();
@@ -201,21 +208,13 @@ public final class Metrics implements DeliveryMetrics {
                 .register(registry);
     }
 
-    /** Adds the warnings of this node. */
-    public void watchWarnings(Supplier<List<NodeWarning>> warnings) {
-        for (NodeWarning.Kind kind : NodeWarning.Kind.values()) {
-            Gauge.builder("heliograph.node.warning", () -> warnings.get().stream()
-                            .filter(warning -> warning.kind() == kind)
-                            .limit(1)
-                            .count())
-                    .description("1 while this node has the warning, which heliograph status shows")
-                    .tags("condition", kind.text())
-                    .register(registry);
-        }
+    /** Adds the conditions of the clusters, of this node and of its stores. */
+    public synchronized void watchProblems(Supplier<List<Problem>> source) {
+        problems = source;
     }
 
     /**
-     * Adds the conditions and the readiness of monitored clusters.
+     * Adds the readiness of monitored clusters.
      *
      * @param statuses by alias
      * @param hasAutoFailover whether the cluster with this alias has automatic failover on, even if paused
@@ -315,26 +314,35 @@ public final class Metrics implements DeliveryMetrics {
         outage.register(newest.values(), true);
     }
 
-    private void updateTopology() {
-        List<MultiGauge.Row<?>> rows = new ArrayList<>();
+    private void updateConditions() {
+        Set<Tags> ofClusters = new HashSet<>();
+        Set<Tags> ofNode = new HashSet<>();
+        problems.get().stream().flatMap(Problem::flatten).forEach(each -> {
+            Tags tags = Tags.of(
+                    "condition",
+                    each.condition().kind().text(),
+                    "severity",
+                    each.severity().text());
+            if (each.subject().type() == Subject.Type.CLUSTER) {
+                ofClusters.add(tags.and("cluster", each.subject().name()));
+            } else {
+                ofNode.add(tags.and("store", each.subject().store()));
+            }
+        });
+        clusterConditions.register(
+                ofClusters.stream().map(tags -> MultiGauge.Row.of(tags, 1)).toList(), true);
+        nodeConditions.register(
+                ofNode.stream().map(tags -> MultiGauge.Row.of(tags, 1)).toList(), true);
+    }
+
+    private void updateReadiness() {
         List<MultiGauge.Row<?>> ready = new ArrayList<>();
         topology.get().forEach((alias, status) -> {
             if (status.readiness() != null) {
                 Tags tags = Tags.of("cluster", alias, "auto", String.valueOf(isAutomatic.test(alias)));
                 ready.add(MultiGauge.Row.of(tags, status.readiness() instanceof Readiness.Ready ? 1 : 0));
             }
-            status.conditions().stream()
-                    .map(each -> Tags.of(
-                            "cluster",
-                            alias,
-                            "condition",
-                            each.kind().text(),
-                            "severity",
-                            each.severity().text()))
-                    .distinct()
-                    .forEach(tags -> rows.add(MultiGauge.Row.of(tags, 1)));
         });
-        conditions.register(rows, true);
         readiness.register(ready, true);
     }
 
@@ -412,7 +420,8 @@ public final class Metrics implements DeliveryMetrics {
      */
     public synchronized String scrape() {
         updateStores();
-        updateTopology();
+        updateConditions();
+        updateReadiness();
         updateLags();
         updateMasterChanges();
         updateOutages();

@@ -1,9 +1,11 @@
 package io.heliograph.daemon.node;
 
+import io.heliograph.command.Remedy;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.condition.Impact;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.ConfigurationException;
-import io.heliograph.daemon.config.NodeWarning;
-import io.heliograph.daemon.config.NodeWarning.Kind;
 import io.heliograph.daemon.config.Problem;
 import io.heliograph.kv.Pem;
 import io.heliograph.raft.net.ChangedFiles;
@@ -19,8 +21,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Finds the {@link NodeWarning}s of this node: reads the configuration as the next start would, and all certificates
- * that it names. Changes nothing.
+ * Finds the {@link ActiveCondition}s of this node: reads the configuration as the next start would, and all
+ * certificates that it names. Changes nothing.
  *
  * <p>Threads: one thread calls {@link #round}; any thread may call {@link #warnings}.
  */
@@ -59,7 +61,7 @@ public final class SelfCheck {
     private List<Certificate> certificates;
     private ChangedFiles changes;
     private Instant nextRead;
-    private volatile List<NodeWarning> warnings = List.of();
+    private volatile List<ActiveCondition> warnings = List.of();
 
     /**
      * @param running configuration that this node started with
@@ -76,7 +78,7 @@ public final class SelfCheck {
     }
 
     /** Returns at most one warning about certificates and one about the configuration. */
-    public List<NodeWarning> warnings() {
+    public List<ActiveCondition> warnings() {
         return warnings;
     }
 
@@ -142,33 +144,37 @@ public final class SelfCheck {
         }
     }
 
-    private Optional<NodeWarning> certificateWarning(Instant now) {
+    private Optional<ActiveCondition> certificateWarning(Instant now) {
         return certificates.stream()
                 .filter(certificate -> certificate.isDue(now))
                 .findFirst()
-                .map(certificate -> new NodeWarning(
-                        now.isAfter(certificate.end) ? Kind.CERTIFICATE_EXPIRED : Kind.CERTIFICATE_EXPIRES,
-                        certificate.file + " is not valid after " + certificate.end
-                                + "; renew it as docs/how-to/tls.md describes",
-                        ""));
+                .map(certificate -> ActiveCondition.of(
+                                Condition.CERTIFICATE_EXPIRY,
+                                certificate.file + " is not valid after " + certificate.end,
+                                Remedy.of(
+                                        "Renew it as docs/how-to/tls.md describes. The node loads the new file without a restart."))
+                        .withImpact(now.isAfter(certificate.end) ? Impact.NO_NEW_MASTERS : Impact.NONE_YET));
     }
 
-    private Optional<NodeWarning> configurationWarning() {
+    private Optional<ActiveCondition> configurationWarning() {
         if (!errors.isEmpty()) {
             // report only the location: key and message can quote a secret
-            return Optional.of(new NodeWarning(
-                    Kind.CONFIGURATION_INVALID,
-                    "the node runs, but would not start again; on its machine, correct "
+            return Optional.of(ActiveCondition.of(
+                    Condition.CONFIGURATION_NOT_APPLIED,
+                    "the node runs, but would not start again, because of an error in "
                             + errors.get(0).where(),
-                    (Systemd.isInUse() ? "sudo -u " + System.getProperty("user.name") + " " : "")
-                            + "heliograph check-config --config " + file));
+                    Remedy.of(
+                            "On its machine, find the error, and correct it. Do not restart the node before that.",
+                            (Systemd.isInUse() ? "sudo -u " + System.getProperty("user.name") + " " : "")
+                                    + "heliograph check-config --config " + file)));
         }
         return needingRestart.isEmpty()
                 ? Optional.empty()
-                : Optional.of(new NodeWarning(
-                        Kind.CONFIGURATION_CHANGED,
-                        "the node does not use the new " + String.join(", ", needingRestart)
-                                + " yet; restart one node at a time, each on its machine",
-                        Systemd.isInUse() ? "sudo systemctl restart heliograph" : ""));
+                : Optional.of(ActiveCondition.of(
+                        Condition.CONFIGURATION_NOT_APPLIED,
+                        "the node does not use the new " + String.join(", ", needingRestart) + " yet",
+                        Remedy.of(
+                                "Restart the node, on its machine. Restart only one node at a time.",
+                                Systemd.isInUse() ? "sudo systemctl restart heliograph" : "")));
     }
 }

@@ -4,15 +4,19 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.heliograph.daemon.ha.explain.Runbooks;
-import io.heliograph.daemon.ha.model.Condition.Severity;
-import io.heliograph.daemon.notify.Problems.Problem;
-import io.heliograph.daemon.notify.Problems.Subject;
+import io.heliograph.command.Remedy;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.condition.Condition.Severity;
+import io.heliograph.daemon.health.Problem;
+import io.heliograph.daemon.health.Subject;
 import io.heliograph.daemon.text.SafeText;
 import io.heliograph.fsm.MasterChange;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
@@ -23,6 +27,10 @@ import java.util.stream.Collectors;
  *     whatever a caller, a database or a hook has put into it
  */
 record Event(Priority priority, Subject subject, String id, ObjectNode json) {
+
+    private static final ActiveCondition RECOVERY =
+            ActiveCondition.of(Condition.NONE, "all is well again", Remedy.NONE);
+    private static final int MAX_OTHERS = 10;
 
     /** The order of sending. */
     enum Priority {
@@ -45,7 +53,7 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
     }
 
     static Event of(MasterChange change) {
-        Subject subject = new Subject(Subject.CLUSTER, change.alias());
+        Subject subject = Subject.cluster(change.alias());
         String kind = change.kind().text();
         // the default reason of a switchover only repeats its kind
         String cause = change.reason().isEmpty() || change.reason().equals(kind) ? kind : kind + ": " + change.reason();
@@ -57,8 +65,8 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
                         .put("kind", kind)
                         .put(
                                 "text",
-                                subject.sentence("master changed from " + change.from() + " to " + change.to() + " ("
-                                        + cause + ")"))
+                                subject + ": master changed from " + change.from() + " to " + change.to() + " (" + cause
+                                        + ")")
                         .put("from", change.from().toString())
                         .put("to", change.to().toString())
                         .put("by", change.by())
@@ -67,39 +75,85 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
                         .put("time", Instant.ofEpochMilli(change.decidedAt()).toString()));
     }
 
-    static Event of(Subject subject, Problem problem, Instant since) {
-        ArrayNode others = JsonNodeFactory.instance.arrayNode();
-        problem.others().forEach(each -> others.addObject()
-                .put("condition", each.kind().text())
-                .put("severity", each.severity().text())
-                .put("message", each.message())
-                .put("command", each.command()));
-        boolean isResolved = problem.equals(Problem.RESOLVED);
-        String text = isResolved ? subject.name() + ": " + problem.message() : subject.sentence(problem.message());
+    /**
+     * @param problems those of the subject, the worst first; empty after a recovery
+     * @param settled other conditions that have begun after this time are left out
+     */
+    static Event of(Subject subject, List<Problem> problems, Instant since, Instant settled) {
+        ObjectNode json = json("condition", subject).put("time", since.toString());
+        if (problems.isEmpty()) {
+            describe(RECOVERY, json)
+                    .put("text", subject + ": " + RECOVERY.message())
+                    .putArray("others");
+            return new Event(Priority.RESOLVED, subject, Condition.NONE.text(), json);
+        }
+        Problem worst = problems.get(0);
+        ActiveCondition condition = worst.condition();
+        List<Problem> others = problems.stream()
+                .flatMap(Problem::flatten)
+                .skip(1)
+                .filter(each -> !each.condition().since().isAfter(settled))
+                .limit(MAX_OTHERS)
+                .toList();
+        ArrayNode array =
+                describe(condition, json).put("text", text(worst, others)).putArray("others");
+        others.forEach(each -> describe(
+                each.condition(),
+                array.addObject().put("subject", each.subject().toString())));
+        // the id changes when a condition of the subject begins, ends or gets worse, but not with its details
+        String id = condition.kind().text() + "@" + condition.server() + " " + condition.impact()
+                + others.stream()
+                        .filter(each -> each.subject().equals(subject))
+                        .map(each -> " " + each.condition().kind().text() + "@"
+                                + each.condition().server())
+                        .distinct()
+                        .sorted()
+                        .collect(Collectors.joining());
         return new Event(
-                problem.severity() == Severity.CRITICAL
-                        ? Priority.CRITICAL
-                        : isResolved ? Priority.RESOLVED : Priority.WARNING,
+                condition.severity() == Severity.CRITICAL ? Priority.CRITICAL : Priority.WARNING,
                 subject,
-                problem.id(),
-                json("condition", subject)
-                        .put(
-                                "text",
-                                text
-                                        + (problem.command().isEmpty() ? "" : ". Run: " + problem.command())
-                                        + problem.others().stream()
-                                                .map(each -> "\nAlso: " + each.message())
-                                                .collect(Collectors.joining()))
-                        .put("condition", problem.condition())
-                        .put("severity", problem.severity().text())
-                        .put("message", problem.message())
-                        .put("command", problem.command())
-                        .put("time", since.toString())
-                        .set("others", others));
+                id,
+                json.put("runbook", condition.kind().runbook()));
+    }
+
+    private static ObjectNode describe(ActiveCondition condition, ObjectNode json) {
+        Remedy remedy = condition.remedy();
+        json.put("condition", condition.kind().text())
+                .put("severity", condition.severity().text())
+                .put("message", SafeText.line(condition.message()))
+                .put("impact", condition.impact().sentence())
+                .put("step", remedy.step())
+                .put("command", remedy.command());
+        Remedy.LastResort last = remedy.lastResort();
+        if (last != null) {
+            json.putObject("lastResort")
+                    .put("step", last.step())
+                    .put("command", last.command())
+                    .put("cost", last.cost());
+        }
+        return json;
+    }
+
+    /**
+     * For a chat. It ends with the safe command, and omits the last resort, which may be out of date when it is read.
+     */
+    private static String text(Problem worst, List<Problem> others) {
+        ActiveCondition condition = worst.condition();
+        Remedy remedy = condition.remedy();
+        return worst.title() + ". " + String.join(" ", condition.sentences()) + " "
+                + condition.impact().sentence()
+                + others.stream()
+                        .map(each -> " Also: " + each.title() + ".")
+                        .distinct()
+                        .collect(Collectors.joining()) + " Next step: " + remedy.step()
+                + (remedy.command().isEmpty() ? "" : " Run: " + remedy.command());
     }
 
     private static ObjectNode json(String type, Subject subject) {
-        return JsonNodeFactory.instance.objectNode().put("event", type).put(subject.type(), subject.name());
+        return JsonNodeFactory.instance
+                .objectNode()
+                .put("event", type)
+                .put(subject.type().name().toLowerCase(Locale.ROOT), subject.toString());
     }
 
     /**
@@ -109,7 +163,7 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
      * @param node base URL of the node that serves the page; empty if it is unknown
      */
     Event withLink(String node) {
-        String view = subject.type().equals(Subject.CLUSTER)
+        String view = subject.type() == Subject.Type.CLUSTER
                 ? "clusters/"
                         + URLEncoder.encode(subject.name(), StandardCharsets.UTF_8)
                                 .replace("+", "%20")
@@ -120,7 +174,7 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
         String base = node.replaceFirst("/$", "");
         ObjectNode linked = json.deepCopy().put("url", base + "/#/" + view);
         if (priority == Priority.CRITICAL || priority == Priority.WARNING) {
-            linked.put("runbook", base + Runbooks.path(json.path("condition").asText()));
+            linked.put("runbook", base + json.path("runbook").asText());
         }
         return new Event(priority, subject, id, linked);
     }

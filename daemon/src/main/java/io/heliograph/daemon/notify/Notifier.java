@@ -1,11 +1,13 @@
 package io.heliograph.daemon.notify;
 
 import io.heliograph.command.Command;
-import io.heliograph.daemon.config.NodeWarning;
+import io.heliograph.command.Remedy;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.health.Problem;
+import io.heliograph.daemon.health.Subject;
 import io.heliograph.daemon.masters.WriteService;
-import io.heliograph.daemon.notify.Problems.Problem;
-import io.heliograph.daemon.notify.Problems.Subject;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.raft.GroupMember;
@@ -55,7 +57,24 @@ public final class Notifier implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Notifier.class);
 
-    private record Seen(Problem problem, Instant since) {}
+    /** @param problems the worst first; empty after a recovery */
+    private record Seen(List<Problem> problems, Instant since) {
+
+        /** An outage lasts although its symptom changes. */
+        boolean isContinuedBy(Seen next) {
+            return worst() == next.worst() || (isCritical() && next.isCritical());
+        }
+
+        private boolean isCritical() {
+            return !problems.isEmpty() && problems.get(0).severity() == Condition.Severity.CRITICAL;
+        }
+
+        private Condition worst() {
+            return problems.isEmpty()
+                    ? Condition.NONE
+                    : problems.get(0).condition().kind();
+        }
+    }
 
     private record Reported(Subject subject, String condition) {}
 
@@ -76,7 +95,7 @@ public final class Notifier implements AutoCloseable {
     private volatile Map<String, Progress> progress = Map.of();
 
     private volatile CompletableFuture<Map<String, Progress>> copying = new CompletableFuture<>();
-    private volatile List<NodeWarning> warnings = List.of();
+    private volatile List<ActiveCondition> warnings = List.of();
 
     /**
      * @param receivers closed with this notifier
@@ -116,7 +135,7 @@ public final class Notifier implements AutoCloseable {
         Instant now = clock.instant();
         List<MasterChange> history = state.get().history().all();
         updateChanges(history, now);
-        updateConditions(problems.all(), now);
+        updateConditions(problems.current(), now);
         List<Event> events = conditions(MIN_CONDITION_DURATION, now);
         events.addAll(changes.values());
         events.sort(Comparator.comparing(Event::priority));
@@ -144,7 +163,10 @@ public final class Notifier implements AutoCloseable {
             outbox.reported.clear();
             if (known == null) {
                 // a leader may have sent these, so their end must be sent
-                problems.all().keySet().forEach(subject -> outbox.reported.put(subject, Outbox.UNKNOWN));
+                problems.current()
+                        .bySubject()
+                        .keySet()
+                        .forEach(subject -> outbox.reported.put(subject, Outbox.UNKNOWN));
             } else {
                 outbox.inherit(known.problem(), clock.instant().plusMillis(known.backoffMillis()));
                 outbox.accepted.addAll(known.accepted());
@@ -185,17 +207,17 @@ public final class Notifier implements AutoCloseable {
         outboxes.forEach(outbox -> outbox.accepted.retainAll(changes.keySet()));
     }
 
-    private void updateConditions(Map<Subject, Problem> problems, Instant now) {
-        Map<Subject, Problem> current = new HashMap<>(problems);
-        outboxes.forEach(
-                outbox -> outbox.reported.keySet().forEach(subject -> current.putIfAbsent(subject, Problem.RESOLVED)));
+    private void updateConditions(Problems.Current problems, Instant now) {
+        Map<Subject, List<Problem>> current = new HashMap<>(problems.bySubject());
+        outboxes.stream()
+                .flatMap(outbox -> outbox.reported.keySet().stream())
+                .filter(problems.unsettled().negate())
+                .forEach(subject -> current.putIfAbsent(subject, List.of()));
         seen.keySet().retainAll(current.keySet());
-        current.forEach((subject, problem) -> seen.merge(
+        current.forEach((subject, own) -> seen.merge(
                 subject,
-                new Seen(problem, now),
-                (last, next) -> last.problem().condition().equals(problem.condition())
-                        ? new Seen(problem, last.since())
-                        : next));
+                new Seen(own, now),
+                (last, next) -> last.isContinuedBy(next) ? new Seen(own, last.since()) : next));
     }
 
     /** The conditions and recoveries that have lasted for this long. */
@@ -205,8 +227,9 @@ public final class Notifier implements AutoCloseable {
                 .filter(each -> Outbox.hasLasted(each.getValue().since(), time, now))
                 .map(each -> Event.of(
                                 each.getKey(),
-                                each.getValue().problem().asOf(now.minus(time)),
-                                each.getValue().since())
+                                each.getValue().problems(),
+                                each.getValue().since(),
+                                now.minus(time))
                         .withLink(url))
                 .collect(Collectors.toCollection(ArrayList::new));
     }
@@ -241,7 +264,10 @@ public final class Notifier implements AutoCloseable {
                 .collect(Collectors.joining("; "));
         warnings = reason.isEmpty()
                 ? List.of()
-                : List.of(new NodeWarning(NodeWarning.Kind.NOTIFICATIONS_FAILING, reason, "heliograph notify --test"));
+                : List.of(ActiveCondition.of(
+                        Condition.NOTIFICATIONS_FAILING,
+                        reason,
+                        Remedy.of("Repair the receiver, and test it.", "heliograph notify --test")));
     }
 
     private void recordAccepted(List<MasterChange> history, WriteService writes) {
@@ -271,7 +297,7 @@ public final class Notifier implements AutoCloseable {
     /**
      * One warning while this node leads and a receiver fails, is too slow, or has rejected an event; otherwise none.
      */
-    public List<NodeWarning> warnings() {
+    public List<ActiveCondition> warnings() {
         return warnings;
     }
 

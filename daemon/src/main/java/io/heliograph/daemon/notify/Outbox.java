@@ -2,8 +2,8 @@ package io.heliograph.daemon.notify;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.heliograph.daemon.notify.Problems.Problem;
-import io.heliograph.daemon.notify.Problems.Subject;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.health.Subject;
 import io.heliograph.daemon.notify.Receiver.Outcome;
 import io.heliograph.daemon.notify.Receiver.Result;
 import java.time.Duration;
@@ -163,7 +163,7 @@ final class Outbox {
     boolean isPending(Event event) {
         return event.isMasterChange()
                 ? receiver.getsMasterChanges() && !accepted.contains(event.id())
-                : !event.id().equals(reported.getOrDefault(event.subject(), Problem.RESOLVED.condition()));
+                : !event.id().equals(reported.getOrDefault(event.subject(), Condition.NONE.text()));
     }
 
     private void start(Queue queue, Instant now) {
@@ -225,7 +225,7 @@ final class Outbox {
                 nextChangeMessage = now.plus(CHAT_INTERVAL);
             } else {
                 reported.put(event.subject(), event.id());
-                reported.remove(event.subject(), Problem.RESOLVED.condition());
+                reported.remove(event.subject(), Condition.NONE.text());
             }
         }
         // the receiver works again, so no queue waits out a long backoff

@@ -2,7 +2,7 @@
 
 import { clusterPath, Problem, send } from "./api.js";
 import { html, nothing, render } from "./lit-html.js";
-import { blockers, command, mark, outcome, plural, timeline, until } from "./parts.js";
+import { blockers, healthProblem, mark, outcome, plural, timeline, until } from "./parts.js";
 
 const PROGRESS_MS = 300;
 const TYPING_MS = 300;
@@ -290,8 +290,8 @@ export function abort(alias, kind) {
     path: clusterPath(alias) + "/abort",
     isUseful: ({ lastOperation }) => Boolean(lastOperation) && lastOperation.phase !== "done",
     body: (reason, { lastOperation }) => ({ expectedId: lastOperation.id, expectedPhase: lastOperation.phase }),
-    describe: (result) => html`<p>${result.aborted ? "Aborted." : "No operation was running."} Next step: ${result.nextStep}</p>
-      ${command(/\brun (heliograph .*?|mysql .*?)( again)?$/.exec(result.nextStep)?.[1])}
+    describe: (result) => html`<p>${result.aborted ? "Aborted." : "No operation was running."}</p>
+      ${result.problems.map(healthProblem)}
       ${result.cooldownBegan ? html`<p>Automatic failover is in cooldown ${until(result.cooldownUntil)}.</p>` : nothing}`,
   });
 }

@@ -2,7 +2,7 @@
 
 import * as actions from "./actions.js";
 import { html, nothing, render, svg } from "./lit-html.js";
-import { blockers, button, change, command, deniedNote, duration, empty, mark, outcome, runbook, table, time, timeline, until, verdict } from "./parts.js";
+import { blockers, button, change, command, deniedNote, duration, empty, healthProblem, mark, outcome, table, time, timeline, until, verdict } from "./parts.js";
 
 export const RECENT_CHANGES = 3;
 
@@ -163,17 +163,9 @@ function rebuild(alias, each, denied) {
   </section>`;
 }
 
-function conditions({ blank, severity, conditions = [] }) {
-  if (!blank && !conditions.length) {
-    return nothing;
-  }
-  const item = (each) => html`<div data-condition=${each.name}>
-    <p>${mark(each.severity)} ${each.message} <span class="soft">Since ${time(each.since)}</span> ${runbook(`/docs/runbooks/${each.name}.md`)}</p>
-    ${each.command.startsWith("heliograph cluster show ") ? nothing : command(each.command)}
-  </div>`;
-  return html`<section id="condition" class="banner ${severity}" role="status">
-    ${conditions.map(item)} ${blank ? html`<p>The keys are empty until a master is published.</p>` : nothing}
-  </section>`;
+function conditions({ blank, severity, problems }) {
+  const emptyKeys = blank ? html`<p>The keys are empty until a master is published.</p>` : nothing;
+  return problems.length ? html`<section id="condition" class="problems ${severity}" role="status">${problems.map(healthProblem)} ${emptyKeys}</section>` : nothing;
 }
 
 function keys(cluster, row) {

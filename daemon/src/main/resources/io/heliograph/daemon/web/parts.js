@@ -56,7 +56,7 @@ export function command(text) {
 }
 
 // The path is relative, so that the link works behind a path prefix.
-export const runbook = (path) => (path ? html`<a class="runbook" href=${"." + path} target="_blank">Runbook</a>` : nothing);
+const runbook = (path) => (path ? html`<a class="runbook" href=${"." + path} target="_blank">Runbook</a>` : nothing);
 
 // denied: why the caller may not press it; the view prints that once, with deniedNote.
 export function button(label, denied, onClick, style = "") {
@@ -77,9 +77,42 @@ export function table(label, columns, rows) {
   </div>`;
 }
 
+// A last resort is folded away, and has no Copy button: the operator must read its cost first.
+function lastResort(last) {
+  return last
+    ? html`<details class="last-resort">
+        <summary>Last resort</summary>
+        <p>${last.step}</p>
+        <p><strong>Its cost:</strong> ${last.cost}</p>
+        <p><code>${last.command}</code></p>
+      </details>`
+    : nothing;
+}
+
+function remedy(advice) {
+  return html`${advice.step ? html`<p class="step"><strong>Next step:</strong> ${advice.step}</p>` : nothing} ${command(advice.command)} ${lastResort(advice.lastResort)}`;
+}
+
+// The schema HealthProblem.
+export function healthProblem(problem) {
+  const omitted = problem.consequenceCount - problem.consequences.length;
+  const consequence = (each) => html`<li data-condition=${each.name}><strong>${each.subject}:</strong> ${each.facts.join(" ")} ${lastResort(each.lastResort)}</li>`;
+  return html`<article class="banner ${problem.severity}" data-condition=${problem.name}>
+    <p class="title">${mark(problem.severity)} ${problem.title}</p>
+    ${problem.facts.map((fact) => html`<p>${fact}</p>`)}
+    <p><strong>Impact:</strong> ${problem.impact}</p>
+    ${remedy(problem.remedy)}
+    ${problem.consequenceCount
+      ? html`<p><strong>Consequences:</strong></p>
+          <ul class="consequences">${problem.consequences.map(consequence)} ${omitted ? html`<li>and ${omitted.toLocaleString("en")} more</li>` : nothing}</ul>`
+      : nothing}
+    <p class="soft"><code>${problem.name}</code> ${problem.since ? html`since ${time(problem.since)}` : nothing} ${runbook(problem.runbook)}</p>
+  </article>`;
+}
+
 export function blockers(list) {
   return html`<ul class="plain">
-    ${list.map((blocker) => html`<li><code>${blocker.name}</code>${blocker.message ? ": " + blocker.message : ""} ${command(blocker.command)}</li>`)}
+    ${list.map((blocker) => html`<li><code>${blocker.name}</code>${blocker.message ? ": " + blocker.message : ""} ${blocker.remedy ? remedy(blocker.remedy) : nothing}</li>`)}
   </ul>`;
 }
 

@@ -2,7 +2,7 @@
 
 import * as actions from "./actions.js";
 import { html, nothing } from "./lit-html.js";
-import { button, change, clusterLink, command, deniedNote, duration, empty, mark, plural, runbook, table, time, verdict } from "./parts.js";
+import { button, change, clusterLink, command, deniedNote, duration, empty, healthProblem, mark, plural, table, time, verdict } from "./parts.js";
 
 const MAX_PAUSES = 3;
 const MAX_WAITING = 10;
@@ -24,13 +24,11 @@ export function signIn(problem, onToken) {
   </form>`;
 }
 
-export function headline({ headline: { severity, text, advice, command: next, runbook: path }, others, pauses: allPauses }) {
-  const pauses = allPauses.filter((pause) => !advice.includes(pause.split(";")[0])); // the advice can quote one
+export function headline({ headline: { severity, text }, problems, problemCount, pauses }) {
   const more = pauses.length > MAX_PAUSES ? [plural(pauses.length - MAX_PAUSES, "more pause")] : [];
-  return html`<section id="headline" class="banner ${severity}" role="status">
-    <p class="title">${mark(severity)} ${text}</p>
-    ${advice ? html`<p>${next ? advice.replace(". Run: " + next, "") : advice} ${runbook(path)}</p>` : nothing} ${command(next)}
-    ${others ? html`<p>Also: ${others}</p>` : nothing}
+  return html`<section id="headline" class="problems ${severity}" role="status">
+    ${problemCount ? problems.map(healthProblem) : html`<div class="banner ok"><p class="title">${mark(severity)} ${text}</p></div>`}
+    ${problemCount > problems.length ? html`<p>${plural(problemCount - problems.length, "more problem")}, none of them worse.</p>` : nothing}
     ${[...pauses.slice(0, MAX_PAUSES), ...more].map((pause) => html`<p class="soft">${pause}</p>`)}
   </section>`;
 }
@@ -117,14 +115,14 @@ function nodeCard(node, { severity, stores } = { stores: {} }, denied) {
     <div class="bar">${title(node.role)} ${isLeader ? nothing : button("Make leader…", denied, () => actions.transferLeadership(node.id), "small")}</div>
     ${node.hasQuorum ? nothing : html`<p>No quorum since ${time(node.asOf)}</p>`}
     ${node.standingNote ? html`<p>${node.standingNote}</p>` : nothing}
-    ${node.warnings.map((warning) => html`<p>${warning.reason} ${command(warning.command)}</p>`)}
     <p class="soft">version ${node.version} · term ${node.term} · applied ${node.lastApplied} · snapshot ${node.snapshotIndex}${node.delivering ? "" : " · catching up"}</p>
     <ul class="plain stores">${node.stores.map((store) => storeItem(store, stores[store.name]))}</ul>
   </article>`;
 }
 
 export function nodesView({ status, overview }) {
-  return html`<h1>Nodes</h1>
+  return html`${status.problemCount ? headline(status) : nothing}
+    <h1>Nodes</h1>
     ${deniedNote(overview.denied)}
     <div class="cards">${status.nodes.map((node) => nodeCard(node, overview.nodes.find((each) => each.id === node.id), overview.denied))}</div>`;
 }

@@ -159,12 +159,12 @@ class ClientCommandsTest {
     }
 
     private static final String ORDERS =
-            "{'severity':'critical','text':'orders has no working master','advice':'it is gone. Run: repair orders',"
-                    + "'command':'repair orders'}";
+            "{'severity':'critical','title':'orders has no working master','name':'dead-master','facts':['It is gone.','So is db3.'],"
+                    + "'impact':'No writes.','runbook':'/book.md','remedy':{'step':'Repair it.','command':'repair orders',"
+                    + "'lastResort':{'step':'Force it.','command':'force orders','cost':'Much.'}},'consequenceCount':3,"
+                    + "'consequences':[{'subject':'dc2','name':'node-down','facts':['It is silent.']}]}";
 
-    private static final String STATUS = ("{'headline':" + ORDERS + ",'others':'dc2 does not respond','problems':["
-                    + ORDERS
-                    + ",{'severity':'warning','text':'dc2 does not respond','advice':'check it','command':''}],'nodes':["
+    private static final String STATUS = ("{'headline':{'severity':'critical'},'problems':[" + ORDERS + "],'nodes':["
                     + "{'id':'dc1','reachable':true,'role':'leader','hasQuorum':QUORUM,'asOf':'2026-01-02T03:04:05Z','term':3,"
                     + "'lastApplied':9,'snapshotIndex':5,'stateDigest':'9:ab','stores':[{'name':'internal',"
                     + "'type':'sqlite','state':'down','pending':2,'lagSeconds':1.5,'lastError':'disk full'}]},"
@@ -176,8 +176,19 @@ class ClientCommandsTest {
         server.respond(200, STATUS.replace("QUORUM", "true"));
         Run.at(server, "status")
                 .expectDone(
-                        "CRITICAL: orders has no working master: it is gone. Run: repair orders",
-                        "WARNING: dc2 does not respond: check it",
+                        "CRITICAL: orders has no working master (dead-master)",
+                        "  It is gone.",
+                        "  So is db3.",
+                        "  Impact:      No writes.",
+                        "  Next step:   Repair it.",
+                        "               repair orders",
+                        "  Last resort: Force it.",
+                        "               force orders",
+                        "  Its cost:    Much.",
+                        "  Consequence: dc2 (node-down)",
+                        "    It is silent.",
+                        "  It has 2 more consequences.",
+                        "  Runbook:     " + server.url() + "/book.md",
                         "",
                         "NODE  ROLE         TERM  APPLIED  SNAPSHOT  STATE  VERSION",
                         "dc1   leader       3     9        5         9:ab",
@@ -194,11 +205,13 @@ class ClientCommandsTest {
             String severity, int exitCode) {
         server.respond(
                 200,
-                "{\"headline\":{\"severity\":\"" + severity
-                        + "\",\"text\":\"a|b\",\"advice\":\"\"},\"problems\":[{},{}]}");
+                "{\"headline\":{\"severity\":\"" + severity + "\",\"text\":\"a|b\"},\"problems\":["
+                        + ORDERS.replace('\'', '"') + ",{}]}");
         Run run = Run.at(server, "status", "--check");
         assertThat(run.exitCode()).isEqualTo(exitCode);
-        assertThat(run.out()).isEqualToIgnoringNewLines(severity.toUpperCase(Locale.ROOT) + " (1 of 2 problems): a/b");
+        assertThat(run.out())
+                .isEqualToIgnoringNewLines(severity.toUpperCase(Locale.ROOT)
+                        + " (1 of 2 problems): a/b. It is gone. So is db3. Next step: Repair it. Run: repair orders");
         assertThat(Run.at(server, "status", "--check", "-o", "json").exitCode()).isEqualTo(exitCode);
     }
 

@@ -164,7 +164,7 @@ class ClusterCommandsTest {
                 json(
                         """
                 {'master':'db1:1','message':'healthy',
-                 'readiness':{'automatic':true,'blockers':[{'name':'paused','message':'it is paused','command':'heliograph resume'}]},
+                 'readiness':{'automatic':true,'blockers':[{'name':'paused','message':'it is paused','remedy':{'step':'End the pause.','command':'heliograph resume'}}]},
                  'lastOperation':{'kind':'switchover','from':'db1:1','to':'db2:1','phase':'demoting',
                   'timeline':[{'time':'2026-01-01T10:00:00.250Z','type':'blocked','text':'db2:1 lags'}]},
                  'monitoring':{'kind':'mysql','servers':['db2:1','db3:1'],'autoFailover':true,'pausedUntil':'9999-12-31T00:00:00Z',
@@ -185,7 +185,7 @@ class ClusterCommandsTest {
                         "same data centre only: on",
                         "maintenance: db3:1 until 2026-01-01T12:00:00Z (patch)",
                         "failover readiness: blocked",
-                        "  - paused: it is paused; run heliograph resume",
+                        "  - paused: it is paused. End the pause. Run: heliograph resume",
                         "running switchover: db1:1 -> db2:1, demoting",
                         "  10:00:00.250Z  blocked           db2:1 lags",
                         "candidates: db2:1",

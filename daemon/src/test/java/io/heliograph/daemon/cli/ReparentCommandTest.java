@@ -134,7 +134,9 @@ class ReparentCommandTest {
                 json(
                         """
 {'aborted':true,'lastOperation':{'kind':'failover'},'master':'db1:1','blank':true,'cooldownBegan':true,
- 'cooldownUntil':'2026-01-01T11:00:00Z','nextStep':'start db1:1','servers':[{'server':'db1:1','state':'unreachable','note':'refused'},
+ 'cooldownUntil':'2026-01-01T11:00:00Z','problems':[{'name':'dead-master','severity':'critical','title':'a has no master',
+                        'facts':['db1:1 does not respond.'],'impact':'Writes fail.','remedy':{'step':'Start db1:1.'},'runbook':'/dead-master'}],
+                        'servers':[{'server':'db1:1','state':'unreachable','note':'refused'},
  {'server':'db2:1','state':'reachable','source':'db1:1'},{'server':'db3:1','state':'reachable','source':'db1:1','applying':true}]}"""));
 
         run("abort a")
@@ -146,7 +148,13 @@ class ReparentCommandTest {
                         "db1:1   unreachable                        refused",
                         "db2:1   read-only    db1:1   stopped",
                         "db3:1   read-only    db1:1   applier only",
-                        "next: start db1:1");
+                        "",
+                        "CRITICAL: a has no master (dead-master)",
+                        "  db1:1 does not respond.",
+                        "  Impact:      Writes fail.",
+                        "  Next step:   Start db1:1.",
+                        "  Runbook:     " + server.url() + "/dead-master",
+                        "");
         assertThat(server.requests).containsExactly("POST /v1/clusters/a/abort");
     }
 

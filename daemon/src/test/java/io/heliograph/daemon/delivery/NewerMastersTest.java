@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
-import io.heliograph.daemon.config.NodeWarning;
+import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.fakes.FakeStore;
 import io.heliograph.daemon.fakes.StateMachineFixture;
 import io.heliograph.daemon.layout.KeyLayout;
@@ -87,7 +87,12 @@ class NewerMastersTest {
     }
 
     private List<String> commands() {
-        return newer.warnings().stream().map(NodeWarning::command).toList();
+        return newer.warnings().stream()
+                .map(ActiveCondition::remedy)
+                .map(remedy -> remedy.lastResort() == null
+                        ? remedy.command()
+                        : remedy.lastResort().command())
+                .toList();
     }
 
     private void submit() {

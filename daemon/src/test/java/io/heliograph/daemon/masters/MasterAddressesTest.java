@@ -184,6 +184,21 @@ class MasterAddressesTest {
     }
 
     @Test
+    void when_a_published_name_stops_resolving_then_its_address_stays_and_the_node_warns_until_it_resolves_again() {
+        dc1.writes.add("orders", DB1, false);
+
+        dc1.hosts.remove("db1");
+        dc1.refresh();
+
+        expect(DB1, "192.0.2.1");
+        assertThat(dc1.writes.addressWarning().orElseThrow().message()).contains("db1", "to no address");
+
+        dc1.hosts.put("db1", "192.0.2.1");
+        dc1.refresh();
+        assertThat(dc1.writes.addressWarning()).isEmpty();
+    }
+
+    @Test
     void when_one_node_gets_another_address_then_it_warns_until_a_second_one_agrees() {
         dc1.writes.add("orders", DB1, false);
         dc1.hosts.put("db1", "192.0.2.99");
@@ -191,8 +206,8 @@ class MasterAddressesTest {
         dc1.writes.submitAll();
         dc1.writes.publish("orders", DB1, false, null, 0, "", "");
         expect(DB1, "192.0.2.1");
-        assertThat(dc1.writes.addressWarning().orElseThrow())
-                .contains("dc1", "db1", "orders", "192.0.2.99", "192.0.2.1 is published", "/etc/hosts");
+        assertThat(dc1.writes.addressWarning().orElseThrow().message())
+                .contains("dc1", "db1", "orders", "192.0.2.99", "192.0.2.1 is published");
         assertThat(dc2.writes.addressWarning()).isEmpty();
 
         dc2.hosts.put("db1", "192.0.2.99");

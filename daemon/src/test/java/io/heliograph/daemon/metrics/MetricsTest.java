@@ -4,13 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.heliograph.command.Step;
-import io.heliograph.daemon.config.NodeWarning;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.delivery.StoreStatus;
-import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.health.Problem;
+import io.heliograph.daemon.health.Reports;
+import io.heliograph.daemon.health.Subject;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreResult;
@@ -68,11 +69,13 @@ class MetricsTest {
 
     @Test
     void when_clusters_are_assessed_then_each_has_its_readiness_and_only_a_problem_is_a_condition() {
-        assertThat(scrape().lines().filter(line -> line.matches("heliograph_(failover_ready|topology_condition).*")))
+        assertThat(scrape().lines()
+                        .filter(line -> line.matches("heliograph_(failover_ready|cluster_condition|node_condition).*")))
                 .containsExactlyInAnyOrder(
+                        "heliograph_node_condition{condition=\"store-down\",severity=\"warning\",store=\"consul\"} 1.0",
                         "heliograph_failover_ready{auto=\"true\",cluster=\"orders\"} 0.0",
                         "heliograph_failover_ready{auto=\"false\",cluster=\"users\"} 1.0",
-                        "heliograph_topology_condition{cluster=\"orders\",condition=\"dead-master\",severity=\"critical\"} 1.0");
+                        "heliograph_cluster_condition{cluster=\"orders\",condition=\"dead-master\",severity=\"critical\"} 1.0");
     }
 
     private static MasterChange failover(long outageMillis) {
@@ -106,8 +109,7 @@ class MetricsTest {
         metrics.watchTopology(
                 () -> Map.of(
                         "orders",
-                        new ClusterStatus(
-                                List.of(new ActiveCondition(Condition.DEAD_MASTER, null, "", "")), null, blocked),
+                        new ClusterStatus(List.of(), null, blocked),
                         "users",
                         new ClusterStatus(List.of(), null, ready),
                         "carts",
@@ -115,7 +117,9 @@ class MetricsTest {
                 "orders"::equals);
         metrics.watchRaft(() -> new RaftStatus("dc1", RaftRole.LEADER, 7, "dc1", true, Duration.ZERO, 12, 11, 10));
         metrics.watchWaits(() -> 3);
-        metrics.watchWarnings(() -> List.of(new NodeWarning(NodeWarning.Kind.CONFIGURATION_CHANGED, "", "")));
+        metrics.watchProblems(() -> List.of(
+                new Problem(Subject.cluster("orders"), Reports.condition(Condition.DEAD_MASTER, null)),
+                new Problem(Subject.store("dc1", "consul"), Reports.condition(Condition.STORE_DOWN, null))));
         metrics.watchHistory(
                 () -> List.of(
                         failover(9_000),

@@ -2,9 +2,9 @@ package io.heliograph.daemon.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.config.ConfigurationLoader;
-import io.heliograph.daemon.config.NodeWarning;
-import io.heliograph.daemon.config.NodeWarning.Kind;
 import io.heliograph.raft.net.TlsMaterial;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -59,14 +59,14 @@ class SelfCheckTest {
         return Files.setLastModifiedTime(file, FileTime.from(Instant.ofEpochSecond(++versions)));
     }
 
-    private List<NodeWarning> warnings() {
+    private List<ActiveCondition> warnings() {
         check.round();
         return check.warnings();
     }
 
-    private String reasonOf(Kind kind) {
-        assertThat(warnings()).extracting(NodeWarning::kind).containsExactly(kind);
-        return check.warnings().get(0).reason();
+    private String reasonOf(Condition kind) {
+        assertThat(warnings()).extracting(ActiveCondition::kind).containsExactly(kind);
+        return check.warnings().get(0).message();
     }
 
     @Test
@@ -83,7 +83,9 @@ class SelfCheckTest {
         start("");
 
         write("notifications: { url: 'htps://chat.example/s3cret' }");
-        assertThat(reasonOf(Kind.CONFIGURATION_INVALID)).contains("h.yaml:8").doesNotContain("s3cret");
+        assertThat(reasonOf(Condition.CONFIGURATION_NOT_APPLIED))
+                .contains("h.yaml:8")
+                .doesNotContain("s3cret");
 
         write("");
         assertThat(warnings()).isEmpty();
@@ -95,7 +97,7 @@ class SelfCheckTest {
 
         Files.delete(directory.resolve("node.key"));
 
-        assertThat(reasonOf(Kind.CONFIGURATION_INVALID)).contains("h.yaml:8");
+        assertThat(reasonOf(Condition.CONFIGURATION_NOT_APPLIED)).contains("h.yaml:8");
     }
 
     @Test
@@ -106,7 +108,7 @@ class SelfCheckTest {
 
         assertThat(hook.toFile().setExecutable(false)).isTrue();
         now = now.plus(Duration.ofMinutes(6));
-        assertThat(reasonOf(Kind.CONFIGURATION_INVALID)).contains("h.yaml:8");
+        assertThat(reasonOf(Condition.CONFIGURATION_NOT_APPLIED)).contains("h.yaml:8");
 
         assertThat(hook.toFile().setExecutable(true)).isTrue();
         assertThat(warnings()).isEmpty();
@@ -123,7 +125,7 @@ class SelfCheckTest {
         assertThat(warnings()).isEmpty();
 
         write("  election-timeout: 2s");
-        assertThat(reasonOf(Kind.CONFIGURATION_CHANGED)).contains("raft.election-timeout");
+        assertThat(reasonOf(Condition.CONFIGURATION_NOT_APPLIED)).contains("raft.election-timeout");
     }
 
     @ParameterizedTest
@@ -142,9 +144,9 @@ class SelfCheckTest {
         assertThat(warnings()).isEmpty();
 
         now = end.minus(Duration.ofDays(13));
-        assertThat(reasonOf(Kind.CERTIFICATE_EXPIRES)).contains(".pem is not valid after");
+        assertThat(reasonOf(Condition.CERTIFICATE_EXPIRY)).contains(".pem is not valid after");
 
         now = end.plusSeconds(1);
-        assertThat(reasonOf(Kind.CERTIFICATE_EXPIRED)).contains(".pem is not valid after");
+        assertThat(warnings()).extracting(ActiveCondition::severity).containsExactly(Condition.Severity.CRITICAL);
     }
 }

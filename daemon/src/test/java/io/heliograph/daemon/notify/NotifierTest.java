@@ -3,17 +3,18 @@ package io.heliograph.daemon.notify;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.config.Configuration.NotificationForm;
-import io.heliograph.daemon.config.NodeWarning;
+import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.fakes.FakeClock;
 import io.heliograph.daemon.fakes.FakeLog;
-import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
-import io.heliograph.daemon.ha.model.Condition;
-import io.heliograph.daemon.ha.model.Condition.Severity;
+import io.heliograph.daemon.health.ClusterReport;
+import io.heliograph.daemon.health.MemberStatus;
+import io.heliograph.daemon.health.NodeHealth;
+import io.heliograph.daemon.health.Reports;
 import io.heliograph.daemon.http.TestNode;
-import io.heliograph.daemon.notify.Problems.Problem;
-import io.heliograph.daemon.notify.Problems.Subject;
 import io.heliograph.daemon.notify.Receiver.Outcome;
 import io.heliograph.daemon.notify.Receiver.Result;
 import io.heliograph.kv.SecretFile;
@@ -36,16 +37,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 class NotifierTest {
 
-    private static final ClusterStatus DEAD = new ClusterStatus(
-            List.of(new ActiveCondition(
-                    Condition.DEAD_MASTER,
-                    null,
-                    Condition.DEAD_MASTER.description(),
-                    "heliograph cluster show orders")),
-            null,
-            null);
+    private static final ClusterStatus DEAD =
+            new ClusterStatus(List.of(Reports.condition(Condition.DEAD_MASTER, null)), null, null);
 
-    private static final Problem DOWN = new Problem("down", Severity.WARNING, "is down: refused", "");
+    private static final MemberStatus.Store DOWN = Reports.store(StoreStatus.State.DOWN, 0, "refused", 0);
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final Result FAILED = new Result(Outcome.FAILED, "exit code 1");
@@ -78,7 +73,7 @@ class NotifierTest {
     private final List<String> results = new ArrayList<>();
     private final List<ObjectNode> events = new ArrayList<>();
     private Map<String, ClusterStatus> conditions = Map.of();
-    private Map<Subject, Problem> ofNodes = Map.of();
+    private NodeHealth peer = Reports.node("dc3", true);
     private Problems problems;
     private boolean isDown;
     private TestNode node;
@@ -88,13 +83,19 @@ class NotifierTest {
     void start() throws Exception {
         node = TestNode.alone();
         node.log.becomeLeader();
-        problems = new Problems(node.log, () -> conditions, () -> ofNodes);
+        problems = new Problems(node.log, () -> List.of(Reports.node("dc1", true), peer), this::clusters);
         notifier = notifier();
     }
 
     @AfterEach
     void stop() {
         node.close();
+    }
+
+    private List<ClusterReport> clusters() {
+        return conditions.entrySet().stream()
+                .map(each -> Reports.cluster(each.getKey(), each.getValue()))
+                .toList();
     }
 
     private Notifier notifier() {
@@ -217,7 +218,9 @@ class NotifierTest {
         publish("a", 2);
         rounds(1);
         String sentence = events.get(0).path("text").asText();
-        assertThat(sentence).isEqualTo("a: " + DEAD.message() + ". Run: " + DEAD.command());
+        assertThat(sentence)
+                .isEqualTo(
+                        "a has no working master. It is broken. Applications cannot write. Next step: Repair it. Run: repair");
         assertThat(events.get(1).path("text").asText()).isEqualTo("a: all is well again");
         assertThat(events.get(2).path("text").asText())
                 .isEqualTo("a: master changed from 127.0.0.1:1 to 127.0.0.2:1 (published)");
@@ -270,17 +273,19 @@ class NotifierTest {
         assertThat(events)
                 .extracting(event -> event.path("message").asText())
                 .containsExactly(DEAD.message(), "all is well again");
-        assertThat(events).extracting(event -> event.path("command").asText()).containsExactly(DEAD.command(), "");
+        assertThat(events).extracting(event -> event.path("command").asText()).containsExactly("repair", "");
     }
 
     /** A cluster can have the name of a node. */
     @Test
-    void when_a_store_is_down_then_it_is_reported_separately_from_the_clusters() throws Exception {
+    void when_a_node_is_down_then_it_is_reported_separately_from_the_clusters() throws Exception {
         conditions = Map.of("a", DEAD);
-        ofNodes = Map.of(new Subject("node", "a"), DOWN);
+        peer = Reports.silent("a");
         rounds(30);
-        assertThat(received).containsExactlyInAnyOrder("a dead-master", "a down");
-        assertThat(events).extracting(event -> event.path("text").asText()).contains("a is down: refused");
+        assertThat(received).containsExactlyInAnyOrder("a dead-master", "a node-down");
+        assertThat(events)
+                .extracting(event -> event.path("text").asText())
+                .anyMatch(text -> text.contains("a does not respond"));
         assertThat(events).anyMatch(event -> event.path("url").asText().endsWith("/#/nodes"));
         assertThat(events)
                 .extracting(event -> Webhook.body(NotificationForm.PAGERDUTY, event, null)
@@ -291,20 +296,33 @@ class NotifierTest {
 
     @Test
     void when_a_node_is_unreachable_then_the_problem_of_its_store_is_not_resolved() {
-        Subject consul = new Subject("node", "dc1/consul");
-        ofNodes = Map.of(consul, DOWN);
+        peer = Reports.node("dc3", true, DOWN);
         rounds(30);
-        ofNodes = Map.of(new Subject("node", "dc1"), DOWN);
+        peer = Reports.silent("dc3");
         rounds(30);
-        assertThat(received).containsExactly("dc1/consul down", "dc1 down");
+        assertThat(received).containsExactly("dc3/consul store-down", "dc3 node-down");
 
         node.log.loseLeader();
-        ofNodes = Map.of();
+        peer = Reports.node("dc3", true);
         rounds(3);
         node.log.becomeLeader();
-        ofNodes = Map.of(consul, DOWN);
+        peer = Reports.node("dc3", true, DOWN);
         rounds(30);
-        assertThat(received).containsExactly("dc1/consul down", "dc1 down", "dc1 none");
+        assertThat(received).containsExactly("dc3/consul store-down", "dc3 node-down", "dc3 none");
+    }
+
+    @Test
+    void when_a_data_centre_is_cut_off_then_one_event_is_sent_and_no_cluster_is_resolved() {
+        ClusterStatus deadReplica = new ClusterStatus(
+                List.of(Reports.condition(Condition.DEAD_REPLICA, HostPort.parse("db3:3306"))), null, null);
+        conditions = Map.of("a", deadReplica);
+        rounds(30);
+
+        conditions = Map.of("a", deadReplica, "b", deadReplica);
+        peer = Reports.silent("dc3");
+        rounds(30);
+
+        assertThat(received).containsExactly("a dead-replica", "dc3 data-centre-unreachable");
     }
 
     @Test
@@ -337,15 +355,15 @@ class NotifierTest {
         List<String> program = new ArrayList<>();
         notifier = notifier(recording("url", true, chat), recording("command", false, program));
         conditions = Map.of("payments", DEAD);
-        ofNodes = Map.of(new Subject("node", "dc2"), DOWN);
+        peer = Reports.silent("dc2");
         rounds(10);
         changeMasters(60);
 
         rounds(2);
 
         assertThat(chat).hasSize(3);
-        assertThat(chat.get(0)).startsWith("payments: ");
-        assertThat(chat.get(2)).startsWith("dc2 is down");
+        assertThat(chat.get(0)).startsWith("payments has no working master");
+        assertThat(chat.get(2)).startsWith("dc2 is out of service");
         assertThat(program).hasSize(62).startsWith(chat.get(0)).endsWith(chat.get(2));
         assertThat(chat.get(1)).isEqualTo("60 master changes:\n" + String.join("\n", program.subList(1, 61)));
     }
@@ -432,10 +450,8 @@ class NotifierTest {
 
         rounds(7_200);
         assertThat(notifier.warnings())
-                .containsExactly(new NodeWarning(
-                        NodeWarning.Kind.NOTIFICATIONS_FAILING,
-                        "the receiver url fails, and is retried: exit code 1",
-                        "heliograph notify --test"));
+                .extracting(ActiveCondition::message)
+                .containsExactly("the receiver url fails, and is retried: exit code 1");
         assertThat(results).containsOnly("failed");
 
         isDown = false;
@@ -453,7 +469,7 @@ class NotifierTest {
 
         rounds(200);
 
-        assertThat(notifier.warnings().get(0).reason())
+        assertThat(notifier.warnings().get(0).message())
                 .contains("url rejected an event", "status 404", "command is too slow");
     }
 
@@ -463,7 +479,7 @@ class NotifierTest {
             FakeLog.connect(node.log, next.log);
             next.log.becomeFollower(node.log.status().self());
             Notifier follower = notifier(next, recording("url", false, received));
-            Problems itsProblems = new Problems(next.log, () -> conditions, Map::of);
+            Problems itsProblems = new Problems(next.log, List::of, this::clusters);
             notifier = notifier(new Fake(
                     "url", false, event -> event.path("cluster").asText().equals("c0") ? FAILED : Result.ACCEPTED));
             changeMasters(5);
@@ -494,7 +510,7 @@ class NotifierTest {
             FakeLog.connect(node.log, next.log);
             next.log.becomeFollower(node.log.status().self());
             Notifier follower = notifier(next, recording("url", false, received));
-            Problems itsProblems = new Problems(next.log, Map::of, Map::of);
+            Problems itsProblems = new Problems(next.log, List::of, List::of);
             notifier = notifier(new Fake(
                     "url", false, event -> new Result(Outcome.UNAVAILABLE, "status 429", Duration.ofSeconds(60))));
             changeMasters(1);
@@ -505,7 +521,7 @@ class NotifierTest {
             next.log.becomeLeader();
             for (int i = 0; i < 30; i++) {
                 clock.advance(follower.round(itsProblems, next.masters));
-                assertThat(follower.warnings().get(0).reason()).contains("status 429");
+                assertThat(follower.warnings().get(0).message()).contains("status 429");
             }
             assertThat(received).isEmpty();
 
@@ -536,5 +552,18 @@ class NotifierTest {
         String escaped = "x?~! id &lt;!channel&gt; &amp; @ here [a] (b)?";
         assertThat(Webhook.body(NotificationForm.SLACK, event, null).toString()).contains(escaped);
         assertThat(Webhook.body(NotificationForm.TEAMS, event, null).toString()).contains(escaped);
+    }
+
+    @Test
+    void when_the_symptom_of_an_outage_keeps_changing_then_it_is_still_sent() {
+        ClusterStatus unreachable =
+                new ClusterStatus(List.of(Reports.condition(Condition.UNREACHABLE_MASTER, null)), null, null);
+
+        for (ClusterStatus status : List.of(DEAD, unreachable, DEAD)) {
+            conditions = Map.of("a", status);
+            rounds(4);
+        }
+
+        assertThat(received).containsExactly("a dead-master");
     }
 }

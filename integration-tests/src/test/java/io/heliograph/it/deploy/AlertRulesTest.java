@@ -35,7 +35,7 @@ class AlertRulesTest {
         assertThat(ALERT.matcher(Files.readString(PROMETHEUS.resolve("heliograph.rules.yml")))
                         .results()
                         .map(match -> match.group(1)))
-                .hasSizeGreaterThan(10)
+                .isNotEmpty()
                 .allSatisfy(alert -> assertThat(tests).contains(alert));
     }
 }

@@ -133,7 +133,7 @@ class FailoverDecisionsIT extends ReparentFixture {
         runInShell("heliograph maintenance " + address(1) + " --for 10m");
 
         databases.server(1).stop();
-        awaitCondition("master-in-maintenance", SEVERAL_ROUNDS);
+        awaitCondition("dead-master", SEVERAL_ROUNDS);
         databases.server(1).startWithoutWaiting();
 
         awaitMaster(1);
@@ -267,7 +267,7 @@ class FailoverDecisionsIT extends ReparentFixture {
         JsonNode blocker = failover(Map.of()).body().path("blockers").path(0);
         assertThat(blocker.path("server").asText()).as("%s", blocker).isEqualTo(address(3));
 
-        runInShell(blocker.path("command").asText() + " --yes");
+        runInShell(blocker.at("/remedy/lastResort/command").asText() + " --yes");
 
         assertThat(isWritable(2)).isTrue();
         assertThat(dataLoss()).startsWith(address(2) + " lacks at least 1 transaction");
@@ -292,7 +292,7 @@ class FailoverDecisionsIT extends ReparentFixture {
                         + " where command like 'Binlog Dump%') do kill dump.id; end for; end");
                 statement.execute("insert into notes values ()");
             }
-            awaitCondition("master-probe-failed", Duration.ofSeconds(6));
+            awaitCondition("probe-failed", Duration.ofSeconds(6));
             databases.server(1).stop();
         } finally {
             for (Connection each : crowd) {
@@ -301,7 +301,9 @@ class FailoverDecisionsIT extends ReparentFixture {
         }
 
         awaitCondition("dead-master", SEVERAL_ROUNDS);
-        runInShell(awaitBlocker("possible-data-loss").path("command").asText() + " --yes");
+        runInShell(awaitBlocker("possible-data-loss")
+                        .at("/remedy/lastResort/command")
+                        .asText() + " --yes");
 
         awaitMaster(2);
         assertThat(query(2, "select count(*) from notes")).isEqualTo("0");
@@ -421,9 +423,10 @@ class FailoverDecisionsIT extends ReparentFixture {
                     .post("/v1/clusters/orders/abort", Map.of())
                     .orThrow();
 
-            assertThat(aborted.path("nextStep").asText())
-                    .contains("has lost transactions that it had sent to " + address(3))
-                    .endsWith("heliograph failover orders");
+            assertThat(aborted.at("/problems/0").toString())
+                    .contains("heliograph failover orders")
+                    .doesNotContain("read_only = 0")
+                    .contains("has lost transactions that it had sent to " + address(3));
             assertThat(running.join().status()).isEqualTo(409);
         }
         failover(Map.of()).orThrow();
@@ -458,7 +461,8 @@ class FailoverDecisionsIT extends ReparentFixture {
                     .orThrow();
 
             assertThat(aborted.at("/lastOperation/phase").asText()).isEqualTo("done");
-            assertThat(aborted.path("nextStep").asText()).endsWith("heliograph failover orders");
+            assertThat(aborted.at("/problems/0/remedy/lastResort/command").asText())
+                    .startsWith("heliograph failover orders");
             assertThat(running.join().status()).isEqualTo(409);
         }
         await().during(Duration.ofSeconds(1))

@@ -102,7 +102,7 @@ class FullServerIT {
             });
         }
         assertThat(cli("status").toString())
-                .contains("orders has a master that refuses new connections", "refuses clients with error 1040");
+                .contains("Applications cannot open new connections", "refuses clients with error 1040");
 
         group.awaitLeader()
                 .post(CLUSTER + "/switchover", Map.of("candidate", servers.address(2)))
@@ -182,7 +182,13 @@ class FullServerIT {
                 servers.either(
                         "change master to master_connect_retry = 600",
                         "change replication source to source_connect_retry = 600"));
-        run(3, "start replica io_thread");
+        // the receiver can slip in while the leader has raised the limit for its own login
+        await("a refused receiver").atMost(SOON).until(() -> {
+            run(3, "stop replica io_thread");
+            run(3, "start replica io_thread");
+            run(3, "do sleep(0.3)");
+            return query(3, "show replica status").startsWith("Connecting");
+        });
         String isRaised = "select @@global.max_connections > " + LIMIT;
         await("a raised limit")
                 .atMost(SOON)

@@ -126,7 +126,7 @@ class MariaDbTopologyIT {
         server(1).stop();
         awaitCondition("dead-master");
         databases.promote(2);
-        awaitCondition("unconfirmed-promotion");
+        awaitCondition("unconfirmed-master");
         assertThat(topology().path("master").asText()).isEqualTo(address(1));
 
         long started = System.nanoTime();
@@ -163,7 +163,7 @@ class MariaDbTopologyIT {
         databases.promote(3); // detached, as for a test copy
         awaitCondition("split-brain");
         server(1).stop();
-        awaitCondition("unconfirmed-promotion");
+        awaitCondition("unconfirmed-master");
         assertThat(topology().path("master").asText()).isEqualTo(address(1));
         databases.promote(2);
         databases.repoint(3, 2);
@@ -175,7 +175,7 @@ class MariaDbTopologyIT {
     void when_the_master_changes_as_planned_or_rejects_logins_then_only_the_change_is_published() throws Exception {
         // a revoked global privilege stays in effect on open connections, which the nodes keep for a minute
         run(1, "set sql_log_bin = 0", "revoke slave monitor on *.* from helio@'%'", "kill user helio");
-        awaitCondition("master-probe-failed");
+        awaitCondition("probe-failed");
         assertThat(topology().path("servers").toString()).contains("slave monitor");
         run(1, "set sql_log_bin = 0", "grant slave monitor on *.* to helio@'%'");
         awaitCondition("none");
@@ -195,7 +195,7 @@ class MariaDbTopologyIT {
         server(1).stop();
         server(3).stop();
         databases.replace(2);
-        awaitCondition("stale-writable-server");
+        awaitCondition("split-brain");
         // server 2 is writable, so a hook that fell back to publish would succeed
         assertThat(runHook("orders", address(2))).isEqualTo(4);
         server(3).restart();
@@ -207,7 +207,7 @@ class MariaDbTopologyIT {
         assertThat(topology().path("master").asText()).isEqualTo(address(1));
 
         databases.replace(1);
-        awaitCondition("identity-changed");
+        awaitCondition("data-changed");
         assertThat(isBlank()).isTrue();
     }
 
@@ -353,7 +353,7 @@ class MariaDbTopologyIT {
             statement.execute("set global max_connections = 10");
             statement.execute("kill user helio");
         }
-        awaitCondition("master-probe-failed");
+        awaitCondition("probe-failed");
         assertThat(topology().toString()).contains("Too many connections");
         assertThat(isBlank()).isFalse();
         for (Connection each : all) {

@@ -92,7 +92,7 @@ class MySqlTopologyIT {
                                             "servers",
                                             List.of(one.address(), two.address(), three.address())))
                             .orThrow();
-                    awaitField(group, "condition", "master-probe-failed");
+                    awaitField(group, "condition", "probe-failed");
                     assertThat(topology(group).toString()).contains("replication client");
                     one.run("grant replication client on *.* to helio@'%'");
                     awaitField(group, "condition", "none");
@@ -102,7 +102,7 @@ class MySqlTopologyIT {
                     awaitField(group, "condition", "dead-master");
                     // as MySQL's manual describes a failover
                     two.run("stop replica", "reset binary logs and gtids", "set global read_only = 0");
-                    awaitField(group, "condition", "unconfirmed-promotion");
+                    awaitField(group, "condition", "unconfirmed-master");
                     long started = System.nanoTime();
                     repoint(three, two);
                     awaitField(group, "master", two.address());
@@ -172,7 +172,7 @@ class MySqlTopologyIT {
                                         "servers",
                                         List.of(one.address(), two.address(), three.address())))
                         .orThrow();
-                awaitField(group, "condition", "master-probe-failed");
+                awaitField(group, "condition", "probe-failed");
                 assertThat(topology(group).toString())
                         .contains("select on performance_schema.replication_group_members");
                 one.run("grant select on performance_schema.replication_group_members to helio@'%'");

@@ -138,13 +138,14 @@ class NoHarmIT {
 
         assertThat(failover().path("dataLoss").asText())
                 .contains("not fenced: writes that the old master still accepts are lost");
-        eventually(() -> assertThat(headline().path("advice").asText()).contains("and wait: users;"));
+        eventually(() -> assertThat(worstProblem().path("consequences").findValuesAsText("subject"))
+                .containsExactly("users"));
         await("the keys of users")
                 .during(FAULT.dividedBy(2))
                 .atMost(SOON)
                 .until(() -> !topology("users").path("blank").asBoolean()
                         && !topology("users").has("lastOperation"));
-        heliograph(headline().path("command").asText().substring("heliograph ".length()));
+        heliograph(worstProblem().at("/remedy/lastResort/command").asText().substring("heliograph ".length()));
         awaitFailover("users");
 
         application.stop();
@@ -168,8 +169,8 @@ class NoHarmIT {
         awaitFailover("orders");
         servers.network(1).heal();
 
-        eventually(() ->
-                assertThat(headline().path("advice").asText()).contains("commits writes although it is read-only"));
+        eventually(() -> assertThat(worstProblem().path("facts").toString())
+                .contains("commits writes although it is read-only"));
         // the leader kills the connections of this test, too
         await("repeated disconnections")
                 .atMost(SOON)
@@ -303,7 +304,7 @@ class NoHarmIT {
         servers.kill(1);
 
         eventually(() ->
-                assertThat(headline().path("advice").asText()).contains("DNS lookup", "heliograph doctor orders"));
+                assertThat(worstProblem().path("facts").toString()).contains("DNS lookup", "heliograph doctor orders"));
         await("the end of the lookup").atMost(SOON.plusMinutes(1)).until(() -> master() != 1);
         assertThat(failover().path("timeline").findValuesAsText("text"))
                 .noneMatch(text -> text.contains("--force") || text.contains("is unreachable"));
@@ -375,7 +376,7 @@ class NoHarmIT {
                 .during(Duration.ofSeconds(1))
                 .atMost(SOON)
                 .until(() -> failover().hasNonNull("measuredLoss")
-                        && !headline().path("severity").asText().equals("critical"));
+                        && !worstProblem().path("severity").asText().equals("critical"));
         String rows = "select count(*) from numbers";
         eventually(() -> assertThat(failover().at("/measuredLoss/count").asLong())
                 .isPositive()
@@ -406,8 +407,8 @@ class NoHarmIT {
         return group.awaitLeader().get("/v1/history?cluster=orders").body().path(0);
     }
 
-    private JsonNode headline() {
-        return group.awaitLeader().get("/v1/status").body().path("headline");
+    private JsonNode worstProblem() {
+        return group.awaitLeader().get("/v1/status").body().at("/problems/0");
     }
 
     /** Requires exit code 0, and returns all output. */

@@ -44,7 +44,7 @@ class NotificationsIT {
 
             await().atMost(DataCentres.SOON).untilAsserted(() -> assertThat(
                             follower.get("/v1/status").body().toString())
-                    .contains("/notifications do not arrive", error, "heliograph notify --test")
+                    .contains("cannot deliver notifications", error, "heliograph notify --test")
                     .doesNotContain("s3cret"));
             assertThat(follower.post("/v1/notify", Map.of()).body().path("url").asText())
                     .isEqualTo(error);

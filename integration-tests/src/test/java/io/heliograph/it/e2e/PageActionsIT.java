@@ -236,11 +236,11 @@ class PageActionsIT extends ReparentFixture {
             page.awaitText("h1", "dead-master");
 
             page.press("Failover…");
-            page.awaitText("#plan", "possible-data-loss");
+            page.awaitText("#plan", "dead-replica");
             assertThat(page.count("[name=reason]:focus")).isEqualTo(1);
             assertThat(page.count("dialog .primary:disabled")).isEqualTo(1);
             page.browser().click("//dialog//input[@type = 'checkbox']");
-            page.awaitText("#plan", "The dry run passed: " + address(2), "You override", "possible-data-loss");
+            page.awaitText("#plan", "The dry run passed: " + address(2), "You override", "dead-replica");
             page.type("reason", "both are lost");
             node.post("/v1/leader", Map.of("to", node.id())).orThrow();
             page.press("//dialog", "Start failover");

@@ -264,7 +264,7 @@ class PageIT {
 
             node.kill9();
             node.start();
-            page.awaitText("#headline", "has no leader");
+            page.awaitText("#headline", "has no quorum");
             page.press("Nodes");
             page.awaitText("main", "catching up", "does not respond");
         } finally {

@@ -105,7 +105,7 @@ class PostgresTopologyIT {
                                         "servers",
                                         List.of(one.address(), first.address(), second.address())))
                         .orThrow();
-                awaitField(group, "condition", "master-probe-failed");
+                awaitField(group, "condition", "probe-failed");
                 assertThat(topology(group).toString()).contains("pg_read_all_stats");
                 run(one, "grant pg_read_all_stats to helio");
                 awaitField(group, "condition", "none");
@@ -125,14 +125,13 @@ class PostgresTopologyIT {
                 String command = group.awaitLeader()
                         .get("/v1/status")
                         .orThrow()
-                        .path("headline")
-                        .path("command")
+                        .at("/problems/0/remedy/lastResort/command")
                         .asText();
                 boolean isFirst = command.contains(first.address().replace(":", " -p "));
                 PostgresServer two = isFirst ? first : second;
                 PostgresServer three = isFirst ? second : first;
                 runSuggestedCommand(command, two);
-                awaitField(group, "condition", "unconfirmed-promotion");
+                awaitField(group, "condition", "unconfirmed-master");
                 assertThat(topology(group).path("master").asText()).isEqualTo(one.address());
                 long started = System.nanoTime();
                 repoint(three, two);
@@ -160,7 +159,7 @@ class PostgresTopologyIT {
                                     < promoted.path("sinceMillis").asLong();
                 });
                 two.stop();
-                awaitField(group, "condition", "unconfirmed-promotion");
+                awaitField(group, "condition", "unconfirmed-master");
                 two.restart();
                 awaitField(group, "condition", "split-brain");
                 assertThat(topology(group).path("master").asText()).isEqualTo(two.address());

@@ -94,8 +94,8 @@ abstract class ProtectionContract {
         assertThat(numbers("/monitoring/rejoining")).containsExactly(1);
         eventually("the dead server before the cooldown", () -> assertThat(conditions())
                 .containsExactly("dead-replica", "failover-unavailable"));
-        assertThat(topology().at("/conditions/0/message").asText()).endsWith("--remove-server " + servers.address(1));
-        assertThat(topology().at("/conditions/1/command").asText()).isEqualTo("heliograph acknowledge orders");
+        assertThat(topology().at("/problems/0/remedy/step").asText()).startsWith("Start " + servers.address(1));
+        assertThat(topology().at("/problems/1/remedy/command").asText()).isEqualTo("heliograph acknowledge orders");
 
         assertThat(topology().at("/monitoring/cooldownUntil").isTextual()).isTrue();
         servers.kill(first);

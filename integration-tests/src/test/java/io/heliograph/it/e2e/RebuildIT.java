@@ -189,7 +189,9 @@ class RebuildIT {
                 .filteredOn(each -> each.path("name").asText().equals("errant-transactions"))
                 .singleElement()
                 .asString()
-                .containsSubsequence(table, "First convert", "heliograph rebuild"));
+                .containsSubsequence(table, "errant transaction"));
+        assertThat(topology().path("problems").findValuesAsText("step"))
+                .anyMatch(step -> step.startsWith("First convert"));
         eventually("the condition", () -> assertThat(conditions()).contains("unmet-prerequisite"));
         assertThat(group.awaitLeader()
                         .post(ORDERS + "/doctor", Map.of())
@@ -224,7 +226,7 @@ class RebuildIT {
         page.press(card, "Rebuild…");
         page.awaitText("#plan", "would be erased", "a copy of " + address(2));
         page.browser().click("//option[. = 'clone']");
-        page.awaitText("#plan", "missing-plugin");
+        page.awaitText("#plan", "unmet-prerequisite");
         assertThat(page.count("dialog .primary:disabled")).isEqualTo(1);
         page.browser().click("//option[. = 'hook']");
         page.browser().click("//option[. = '" + address(1) + "']");
@@ -419,7 +421,7 @@ class RebuildIT {
         assertThat(heliograph(
                         1,
                         rebuild + " --dry-run --donor " + address(1) + " --method " + servers.either("clone", "hook")))
-                .contains("no-donor", servers.either("missing-plugin", "missing-hook"));
+                .contains("no-donor", servers.either("unmet-prerequisite", "missing-hook"));
         if (isMySql) {
             runUnlogged(1, "revoke clone_admin on *.* from " + ADMIN);
             assertThat(heliograph(1, rebuild + " --yes")).contains("missing-privileges", "grant clone_admin");
@@ -445,13 +447,13 @@ class RebuildIT {
         awaitProgress(command);
         String file = command.output().replaceFirst("(?s).* saved [^\n]*? in [^/]*(/\\S+): .*", "$1");
         assertThat(Commands.text(Path.of(file))).contains("never acknowledged");
-        assertThat(heliograph(0, "cluster show orders")).contains("rebuild-running", "progress: ", file);
+        assertThat(heliograph(0, "cluster show orders")).contains("operation-running", "progress: ", file);
         assertThat(heliograph(1, "rebuild orders " + address(donor) + " --yes")).contains("server-in-use");
 
         heliograph(0, "abort orders " + address(1));
 
         assertThat(command.awaitExit()).isEqualTo(1);
-        eventually("the condition", () -> assertThat(conditions()).contains("rebuild-failed"));
+        eventually("the condition", () -> assertThat(conditions()).contains("rebuild-stalled"));
         assertThat(heliograph(1, "rejoin orders " + address(1))).contains("incomplete");
         assertThat(heliograph(1, "publish orders " + address(1) + " --force")).contains("incomplete");
     }
@@ -489,7 +491,7 @@ class RebuildIT {
     private void awaitCompletion(ProcessHost command, int server) {
         if (isMySql) {
             awaitOutput(command, "waiting: .* start it");
-            eventually("the condition", () -> assertThat(conditions()).contains("rebuild-blocked"));
+            eventually("the condition", () -> assertThat(conditions()).contains("rebuild-stalled"));
             servers.kill(server);
             servers.startAgain(server);
         }

@@ -161,7 +161,7 @@ class ReloadIT {
 
             write(node, with);
             assertThat(applied(node)).containsExactly("database logins changed");
-            awaitCondition(node, "master-probe-failed");
+            awaitCondition(node, "probe-failed");
 
             with.withObject("/topology").set("mysql", login);
             write(node, with);
@@ -172,7 +172,7 @@ class ReloadIT {
 
             write(node, without);
             applied(node);
-            awaitCondition(node, "no-monitoring-quorum");
+            awaitCondition(node, "no-quorum");
             assertThat(node.log()).doesNotContain(" ERROR ");
         }
     }

@@ -212,7 +212,7 @@ class ReparentFaultsIT extends ReparentFixture {
 
             JsonResponse second = leader.post("/v1/clusters/orders/switchover", Map.of("candidate", address(3)));
 
-            assertThat(second.body().path("blockers").findValuesAsText("name")).contains("switchover-running");
+            assertThat(second.body().path("blockers").findValuesAsText("name")).contains("operation-running");
             assertThat(first.join().body().path("detail").asText())
                     .startsWith("aborted: " + address(1) + " does not become read-only, because connection")
                     .contains("has run a statement")

@@ -108,9 +108,12 @@ class ReparentIT extends ReparentFixture {
             databases.server(2).stop();
             Thread failover = new Thread(() -> failover(Map.of("candidate", address(3))));
             failover.start();
-            await().atMost(SOON).until(() -> topology().path("command").asText().endsWith("--force"));
+            await().atMost(SOON).until(() -> topology()
+                    .at("/problems/0/remedy/lastResort/command")
+                    .asText()
+                    .endsWith("--force"));
             assertThat(query(3, "select @@read_only + 0")).isEqualTo("1");
-            runInShell(topology().path("command").asText() + " --yes");
+            runInShell(topology().at("/problems/0/remedy/lastResort/command").asText() + " --yes");
             failover.join();
             assertThat(query(3, "select @@read_only + 0")).isEqualTo("0");
 
@@ -428,7 +431,7 @@ class ReparentIT extends ReparentFixture {
 
         databases.server(1).stop();
         databases.promote(2);
-        runSuggestedCommand("unconfirmed-promotion", "heliograph publish orders " + address(2));
+        runSuggestedCommand("unconfirmed-master", "heliograph publish orders " + address(2));
         assertThat(master()).isEqualTo(2);
         MasterChanges.assertRecorded(group, "published", address(2));
         databases.repoint(3, 2);
@@ -483,7 +486,7 @@ class ReparentIT extends ReparentFixture {
             assertThat(topology().path("condition").asText())
                     .as(() -> topology().toString())
                     .isEqualTo(condition);
-            assertThat(headline().path("command").asText()).contains(expected);
+            assertThat(suggestedCommand(expected)).contains(expected);
         });
         Files.writeString(
                 directory.resolve(".my.cnf"),
@@ -491,8 +494,16 @@ class ReparentIT extends ReparentFixture {
                         .formatted(
                                 databases.server(1).administrator(),
                                 databases.server(1).password()));
-        String command = headline().path("command").asText();
+        String command = suggestedCommand(expected);
         // without a terminal, a failover cannot prompt for confirmation
         runInShell(command.startsWith("heliograph failover") ? command + " --yes" : command);
+    }
+
+    /** The command of the safe step or of the last resort that contains this text; empty if neither does. */
+    private String suggestedCommand(String text) {
+        return topology().at("/problems/0/remedy").findValuesAsText("command").stream()
+                .filter(command -> command.contains(text))
+                .findFirst()
+                .orElse("");
     }
 }

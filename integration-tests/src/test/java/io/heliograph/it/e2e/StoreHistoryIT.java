@@ -164,8 +164,7 @@ class StoreHistoryIT {
         await("command").atMost(DataCentres.SOON).untilAsserted(() -> assertThat(stores.node()
                         .get("/v1/status")
                         .orThrow()
-                        .path("headline")
-                        .path("command")
+                        .at("/problems/0/remedy/command")
                         .asText())
                 .isEqualTo("heliograph adopt --dry-run"));
 

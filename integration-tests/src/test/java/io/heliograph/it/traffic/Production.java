@@ -205,7 +205,7 @@ final class Production implements AutoCloseable {
 
     private void switchOver(String title, DataCentre leader, Load load) {
         prepare(title, leader, load);
-        conditions.expect(title, List.of(Expected.of("switchover-running")));
+        conditions.expect(title, List.of(Expected.of("operation-running")));
         long start = Application.now();
         JsonNode response = heliograph.switchOverTo(candidate());
         if (response.has("revision")) {
@@ -225,7 +225,7 @@ final class Production implements AutoCloseable {
                 List.of(
                         Expected.of("unreachable-master"),
                         Expected.of("dead-master"),
-                        Expected.of("failover-running"),
+                        Expected.of("operation-running"),
                         Expected.of("dead-replica", master)));
         long start = Application.now();
         master.database().process().stop();

@@ -3,9 +3,9 @@ package io.heliograph.daemon.ha.control;
 import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Forecast;
 import io.heliograph.daemon.ha.model.Hook;
@@ -439,7 +439,7 @@ public final class Controller {
                                 .orElse(List.of()),
                         monitor.demotionAge(alias))
                 .status(last, context.now().wall(), condition -> ask(
-                                alias, controller -> controller.forecasts().withAcceptedCommand(condition))
+                                alias, controller -> controller.forecasts().checkOffer(condition))
                         .orElse(condition));
     }
 

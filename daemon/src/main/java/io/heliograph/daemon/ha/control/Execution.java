@@ -2,12 +2,13 @@ package io.heliograph.daemon.ha.control;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Master;
+import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Reparent.Fact;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
-import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -262,11 +263,11 @@ final class Execution {
      * too.
      */
     private void noteBlocker(Round round, List<Action> actions, List<Action.Run> runs) {
-        String command = round.cluster().isDemoting() ? Commands.abort(alias) : "";
+        Remedy abort = round.cluster().isDemoting() ? Advice.abort(alias) : Remedy.NONE;
         Optional<Blocker> current = runs.stream()
                 .flatMap(run -> attempt.errorOf(run.server()).stream()
                         .map(error ->
-                                new Blocker(Blocker.Kind.WAITING, run.server(), run.server() + ": " + error, command)))
+                                new Blocker(Blocker.Kind.WAITING, run.server(), run.server() + ": " + error, abort)))
                 .findFirst()
                 .or(() -> actions.stream()
                         .filter(Action.Wait.class::isInstance)
@@ -284,10 +285,10 @@ final class Execution {
         unexplained.observe(round.sample(), round.cluster().isDemoting() && waitingFor == null);
         // after the timeout, record any blocker with a command: blockers can alternate, so that none lasts
         boolean isOverdue = unexplained.heldFor(Attempt.TIMEOUT)
-                && current.filter(each -> !each.command().isEmpty()).isPresent();
+                && current.filter(each -> each.remedy().hasCommand()).isPresent();
         if (!hasRecordedBlocker && (blocked.heldFor(BLOCKED_AFTER) || isOverdue)) {
             hasRecordedBlocker = true;
-            note(Step.Type.BLOCKED, text);
+            note(Step.Type.BLOCKED, current.orElseThrow().message());
             waitingFor = current.orElseThrow();
         }
     }
@@ -308,7 +309,9 @@ final class Execution {
                                 server,
                                 TimelineText.stillExecuting(server, operation, alias),
                                 // a fence can hang for good, and a failover can do without it
-                                operation instanceof Operation.Fence ? symptom.command() : "")))
+                                operation instanceof Operation.Fence
+                                        ? symptom.remedy().or(Advice.WAIT)
+                                        : Advice.WAIT)))
                 .findFirst();
     }
 

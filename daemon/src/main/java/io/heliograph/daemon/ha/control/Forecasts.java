@@ -1,9 +1,9 @@
 package io.heliograph.daemon.ha.control;
 
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Forecast;
@@ -11,7 +11,6 @@ import io.heliograph.daemon.ha.model.Forecast.Reaction;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.plan.Holds;
-import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.reparent.Assessment;
 import io.heliograph.daemon.ha.reparent.Preflight;
 import io.heliograph.daemon.ha.status.FailoverOffer;
@@ -110,14 +109,12 @@ final class Forecasts {
         return Holds.blockersOfReplacingMaster(cluster, context.now().millis());
     }
 
-    /** See {@link FailoverOffer#withAcceptedCommand}. */
-    Optional<ActiveCondition> withAcceptedCommand(ActiveCondition condition) {
-        return observer.cluster().map(cluster -> new FailoverOffer(cluster, request -> preflight(cluster, request))
-                .withAcceptedCommand(condition));
+    /** See {@link FailoverOffer#check}. Empty unless this node has probed every server. */
+    Optional<ActiveCondition> checkOffer(ActiveCondition condition) {
+        return observer.cluster().flatMap(this::failoverOffer).map(offer -> offer.check(condition));
     }
 
-    /** The blockers of a request, by this node's probes; empty unless every server has been probed. */
-    private List<Blocker> preflight(RegisteredCluster cluster, Request request) {
+    private Optional<FailoverOffer> failoverOffer(RegisteredCluster cluster) {
         ClusterView view = observer.view(cluster);
         Map<HostPort, Outcome<ServerStatus>> outcomes = new LinkedHashMap<>();
         for (HostPort server : cluster.servers()) {
@@ -129,16 +126,17 @@ final class Forecasts {
         HostPort master = cluster.master().address();
         if (!outcomes.containsKey(master)
                 || outcomes.values().stream().anyMatch(each -> each.state() == Outcome.State.NOT_SENT)) {
-            return List.of();
+            return Optional.empty();
         }
-        return new Preflight(
+        return Optional.of(new FailoverOffer(
+                cluster,
+                request -> new Preflight(
                         cluster,
                         request,
                         outcomes,
                         statuses -> probes.names(cluster, statuses),
                         view.get(master),
-                        context.now().millis())
-                .blockers();
+                        context.now().millis())));
     }
 
     /** See {@link Prerequisites#conditions}; empty without automatic failover. */

@@ -29,8 +29,11 @@ final class Inspections {
 
     private static final int PROBES_PER_EVENTS_READ = 60;
 
-    /** An older list of disabled events is not trusted; the stall timeout is added. */
-    private static final Duration EVENTS_TTL = Duration.ofMinutes(5);
+    /**
+     * An older list of disabled events is not trusted; the stall timeout is added. It outlasts the pause of inspections
+     * in a mass outage.
+     */
+    private static final Duration EVENTS_TTL = Duration.ofMinutes(10);
 
     private static final int PROBES_PER_PRIVILEGES_CHECK = 60;
 

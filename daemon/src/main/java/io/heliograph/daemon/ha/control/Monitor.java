@@ -5,13 +5,12 @@ import io.heliograph.command.KnownServer;
 import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.ServerState;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.detect.PromotionDetector;
 import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.ClusterView;
-import io.heliograph.daemon.ha.model.Condition;
-import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Report;
@@ -104,10 +103,7 @@ final class Monitor {
     private static final Duration QUEUED_INTERVAL = Duration.ofSeconds(3);
     /** Conditions that may be wrong until every server has been probed. */
     private static final Set<Condition> NEEDS_ALL_SERVERS =
-            EnumSet.of(Condition.NO_REPLICA, Condition.REPLICA_PROBE_FAILED, Condition.MASTER_PROBE_FAILED);
-    /** Conditions of the master's data, which take precedence over {@link Condition#UNCONFIRMED_MASTER}. */
-    private static final Set<Condition> SUSPECT_DATA =
-            EnumSet.of(Condition.IDENTITY_CHANGED, Condition.MISSING_TRANSACTIONS);
+            EnumSet.of(Condition.REPLICATION_STOPPED, Condition.PROBE_FAILED);
 
     private static final Detection HEALTHY = Detection.keep(Condition.NONE);
 
@@ -203,9 +199,8 @@ final class Monitor {
             boolean isUrgent = hasProposal()
                     || cluster.isDemoting()
                     || hasLeavingServer
-                    || condition == Condition.NO_MONITORING_QUORUM
-                    || condition == Condition.MASTER_IN_MAINTENANCE
-                    || condition.severity() == Severity.CRITICAL;
+                    || condition == Condition.NO_QUORUM
+                    || diagnosis.isCritical();
             if (context.isWithin(STABLE_AFTER, changedAt)) {
                 // without a new probe, the diagnosis would stay the same
                 return isUrgent
@@ -224,9 +219,7 @@ final class Monitor {
             } else if (context.failovers().isWaiting(cluster.alias())) {
                 return isNext && !context.isWithin(QUEUED_INTERVAL, comparedAt) ? Priority.DECISIVE : Priority.ROUTINE;
             }
-            boolean mayFailOver = cluster.isDemoting()
-                    || (cluster.policy().isAutomatic()
-                            && diagnosis.detection().condition().severity() == Severity.CRITICAL);
+            boolean mayFailOver = cluster.isDemoting() || (cluster.policy().isAutomatic() && diagnosis.isCritical());
             return (mayFailOver || isOutdated) && !context.isWithin(CHANGED_INTERVAL, comparedAt)
                     ? Priority.CHANGED
                     : Priority.ROUTINE;
@@ -454,7 +447,7 @@ final class Monitor {
             progress.set(
                     progress.hadQuorum || probes.isOverloaded() || awaitsProbes
                             ? progress.diagnosis.withoutProposal()
-                            : Diagnosis.of(cluster, Condition.NO_MONITORING_QUORUM));
+                            : Diagnosis.of(cluster, Condition.NO_QUORUM));
         } else if (context.state().isBlank(cluster)
                 && revisionMillis < MAX_SETTLING.toMillis()
                 && isUnprobed(cluster.master().address(), view)) {
@@ -570,13 +563,12 @@ final class Monitor {
         if (proposal != null && cluster.roles().of(proposal).isIncomplete()) {
             // the state machine would not publish it. After a restore of the group, the rebuild may have finished long
             // ago
-            return new Detection(
-                    null, Condition.IDENTITY_CHANGED, RebuildText.incompleteActsAsMaster(proposal), proposal);
+            return new Detection(null, Condition.DATA_CHANGED, RebuildText.incompleteActsAsMaster(proposal), proposal);
         }
         if (proposal != null && isAboutToBeFenced(cluster, proposal, view)) {
             return new Detection(
                     null,
-                    Condition.STALE_WRITABLE_SERVER,
+                    Condition.SPLIT_BRAIN,
                     proposal + " is a replaced master, and still accepts writes",
                     proposal);
         }
@@ -586,7 +578,7 @@ final class Monitor {
             if (context.state().isBlankUntilConfirmed(cluster)
                     && !isReportedByHook
                     && (isBack || view.isReachable(master))
-                    && !SUSPECT_DATA.contains(detection.condition())) {
+                    && detection.condition() != Condition.DATA_CHANGED) {
                 return Detection.keep(Condition.UNCONFIRMED_MASTER);
             } else if (isBack) {
                 return new Detection(master, detection.condition());
@@ -603,7 +595,7 @@ final class Monitor {
         boolean isNew = detection.condition() != last;
         if (areProbesLate && view.results().noneMatch(each -> each.state() == ProbeResult.State.FAILED)) {
             // a late probe begins no condition, but does not show that a failed master is back either
-            boolean mayStillBeDown = last.severity() == Severity.CRITICAL && !view.isReachable(master);
+            boolean mayStillBeDown = progress.diagnosis.isCritical() && !view.isReachable(master);
             return isNew && !mayStillBeDown ? HEALTHY : detection;
         }
         return isNew && context.isWithin(MAX_SETTLING, incompleteSince) ? HEALTHY : detection;
@@ -635,8 +627,9 @@ final class Monitor {
                                 <= context.moment().since(lostAt).toMillis());
         return (!isReplaced || progress.reported.contains(master))
                 && switch (condition) {
-                    case NONE, NO_REPLICA, REPLICA_PROBE_FAILED, WRITABLE_REPLICA, SPLIT_BRAIN -> true;
-                    case UNREACHABLE_MASTER, MASTER_PROBE_FAILED -> view.hasRunningReplica(master);
+                    case NONE, REPLICATION_STOPPED, WRITABLE_REPLICA -> true;
+                    case SPLIT_BRAIN -> view.get(master).writable();
+                    case UNREACHABLE_MASTER, PROBE_FAILED -> view.hasRunningReplica(master);
                     default -> false;
                 };
     }

@@ -1,12 +1,12 @@
 package io.heliograph.daemon.ha.control;
 
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.detect.PromotionDetector;
 import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
 import io.heliograph.daemon.ha.model.ClusterView;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -63,6 +63,8 @@ final class ProbeScheduler implements ClusterController.Probes {
     private static final Duration STABLE_AFTER = MASTER_INTERVAL.multipliedBy(URGENCY);
     /** A generous estimate of what each cluster adds to the duration of a mass outage. */
     private static final Duration TIME_PER_FAILOVER = Duration.ofMillis(120);
+
+    private static final Duration MAX_MASS_OUTAGE = Duration.ofMinutes(4);
     /**
      * Each monitored cluster adds this much to the probe interval of stable masters, and each unstable one to the
      * {@link #minInterval}.
@@ -230,7 +232,9 @@ final class ProbeScheduler implements ClusterController.Probes {
         boolean hasJustChanged() {
             boolean hasRecovered =
                     turns > TURNS && difference != null && !difference.isDifferent() && comparedAt.isAfter(expeditedAt);
-            long nanos = Math.max(STABLE_AFTER.toNanos(), unstable * TIME_PER_FAILOVER.toNanos());
+            long nanos = Math.max(
+                    STABLE_AFTER.toNanos(),
+                    Math.min(MAX_MASS_OUTAGE.toNanos(), unstable * TIME_PER_FAILOVER.toNanos()));
             return !hasRecovered && context.moment().nanos() - expeditedAt.nanos() < nanos;
         }
 
@@ -883,7 +887,9 @@ final class ProbeScheduler implements ClusterController.Probes {
         HostPort master = cluster.master().address();
         Detection detection = PromotionDetector.decide(master, tracked.known, Set.of(), view);
         boolean isUrgent = detection.newMaster().isPresent()
-                || detection.condition().severity() == Condition.Severity.CRITICAL
+                || detection.condition().impact().severity() == Condition.Severity.CRITICAL
+                || (detection.condition() == Condition.SPLIT_BRAIN
+                        && !view.get(master).writable())
                 || PromotionDetector.returned(context.state(), cluster, view).isPresent();
         boolean isDifferent = isUrgent
                 || detection.condition() != Condition.NONE

@@ -1,12 +1,12 @@
 package io.heliograph.daemon.ha.detect;
 
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
+import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ClusterView;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.model.ProbeResult.State;
 import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.net.HostPort;
@@ -42,10 +42,10 @@ public final class ClusterHealth {
     /** Returns a detection without a new master. */
     Detection diagnose() {
         if (!servers.isSameServer) {
-            return Detection.keep(
-                    master.server().isSameServerAs(master.history().written())
-                            ? Condition.MISSING_TRANSACTIONS
-                            : Condition.IDENTITY_CHANGED);
+            return new Detection(
+                    null,
+                    Condition.DATA_CHANGED,
+                    hasSameIdentity() ? ConditionText.LOST_TRANSACTIONS : ConditionText.OTHER_SERVER);
         }
         Set<HostPort> writable = servers.others(server -> view.get(server).writable());
         List<HostPort> rivals = writable.stream()
@@ -74,11 +74,7 @@ public final class ClusterHealth {
         if (second.isPresent()) {
             return second.get();
         }
-        if (!view.hasRunningReplica(published)) {
-            return Detection.keep(Condition.NO_REPLICA);
-        }
-        boolean hasFailedProbe = servers.anyOther(server -> view.get(server).state() == State.FAILED);
-        return Detection.keep(hasFailedProbe ? Condition.REPLICA_PROBE_FAILED : Condition.NONE);
+        return Detection.keep(view.hasRunningReplica(published) ? Condition.NONE : Condition.REPLICATION_STOPPED);
     }
 
     /** The condition of a server that accepts writes although it is not the published master; empty for any other. */
@@ -107,15 +103,15 @@ public final class ClusterHealth {
         if (!servers.isDead && !master.isReachable()) {
             return new Detection(
                     null,
-                    master.isDown() ? Condition.UNREACHABLE_MASTER : Condition.MASTER_PROBE_FAILED,
+                    master.isDown() ? Condition.UNREACHABLE_MASTER : Condition.PROBE_FAILED,
                     master.note().isEmpty() ? "" : published + ": " + master.note());
         }
         if (!rivals.isEmpty()) {
             HostPort rival = rivals.get(0);
             Detection rejected = rejection.apply(rival);
             return rejected == null
-                    ? about(Condition.UNCONFIRMED_PROMOTION, rival, ServerClauses.UNCONFIRMED_PROMOTION)
-                    : about(Condition.STALE_WRITABLE_SERVER, rival, ServerClauses.staleWritable(rejected.detail()));
+                    ? about(Condition.UNCONFIRMED_MASTER, rival, ServerClauses.UNCONFIRMED_PROMOTION)
+                    : about(Condition.SPLIT_BRAIN, rival, ServerClauses.staleWritable(rejected.detail()));
         }
         HostPort source = master.receiving() ? master.source() : null;
         boolean isStandby = source != null && !view.servers().containsKey(source);
@@ -129,6 +125,14 @@ public final class ClusterHealth {
                 servers.isDead
                         ? Condition.DEAD_MASTER
                         : isStandby ? Condition.STANDBY_CLUSTER : Condition.MASTER_READ_ONLY);
+    }
+
+    private boolean hasSameIdentity() {
+        return master.server()
+                .id()
+                .equals(servers.known
+                        .getOrDefault(published, master.history().written())
+                        .id());
     }
 
     private static Detection about(Condition condition, HostPort server, String text) {

@@ -1,12 +1,12 @@
 package io.heliograph.daemon.ha.detect;
 
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ClusterView;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.topology.Evidence;
@@ -63,7 +63,12 @@ public final class PromotionDetector {
 
         /** The detail, or else the condition's description. */
         public String description() {
-            return detail.isEmpty() ? condition.description() : detail;
+            return detail.isEmpty() ? ConditionText.describe(condition) : detail;
+        }
+
+        /** Whether a restored group waits for the operator to confirm the published master. */
+        public boolean awaitsConfirmation() {
+            return condition == Condition.UNCONFIRMED_MASTER && server == null;
         }
 
         public Optional<HostPort> newMaster() {
@@ -417,7 +422,7 @@ public final class PromotionDetector {
         if (isAmbiguous || required.stream().noneMatch(each -> hasReplicated(probe, each))) {
             return reject(
                     server,
-                    Condition.MISSING_TRANSACTIONS,
+                    Condition.DATA_CHANGED,
                     ServerClauses.hasTooLittle(probe.server().position(), required.get(0)));
         }
         return probe.history().changedMillis() > master.history().changedMillis()

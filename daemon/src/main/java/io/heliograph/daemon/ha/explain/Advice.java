@@ -1,129 +1,366 @@
 package io.heliograph.daemon.ha.explain;
 
+import io.heliograph.command.Remedy;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.db.Flavor;
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Prerequisite;
-import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
+import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/** The next step for each {@link Condition}. {@link Runbooks} leads to the longer advice. */
+/**
+ * Every {@link Remedy} for a cluster. A failover is always a last resort here. The status makes it the safe step if its
+ * plan proves that it loses nothing.
+ */
 public final class Advice {
 
-    public static final String PUBLISH_FIRST = "do not repoint or rebuild it before you have published a master";
+    private static final String UNKNOWN_LOSS = "An unknown number of acknowledged writes can be lost.";
+    private static final String ONE_COPY =
+            "Until a replica is back, a crash of the master can lose acknowledged writes.";
 
-    public static final String REJOIN_IS_PENDING = "its rejoin is pending; a pause or maintenance delays it";
+    public static final Remedy WAIT = Remedy.of("Wait for it to complete.");
+    public static final Remedy AWAIT_FAILOVER = Remedy.of("Wait for the automatic failover.");
+    public static final Remedy AWAIT_APPLIER = Remedy.of("Wait, and end any backup or lock that holds its applier up.");
+    public static final Remedy AWAIT_REJOIN =
+            Remedy.of("Wait for its rejoin, which is pending. A pause or maintenance delays it.");
+    public static final Remedy AWAIT_AUTO_REBUILD = Remedy.of(
+            "Wait for the automatic rebuild. It needs a healthy replica of the same release series, and hooks.pre-rebuild. A pause or maintenance delays it.");
+    public static final Remedy REPAIR_HOOK = Remedy.of("Repair the hook. The leader runs it again.");
+    public static final Remedy REPAIR_REPLICA = Remedy.of("Start or repair a replica.");
+    public static final Remedy MASTER_FIRST = Remedy.of(
+            "Leave this server as it is until the cluster has a working master. It may have the newest writes.");
+    public static final Remedy START_REPLICAS =
+            Remedy.of("Leave the master read-only. Start every replica that is down.");
+    public static final Remedy ONLY_THE_APPLIER = Remedy.of("Repair only its applier, and leave its source as it is.");
+    public static final Remedy SHRINK_POOLS =
+            Remedy.of("Find the clients that hold the connections, and shrink their pools. Or raise max_connections.");
+    public static final Remedy START_NODES =
+            Remedy.of("Check that the nodes are running, and have a login under topology in their configuration.");
+    public static final Remedy REVOKE_BYPASS =
+            Remedy.of("Stop that client, or revoke READ ONLY ADMIN and SUPER from its user.");
+    public static final Remedy REMOVE_ACKS_OPTION =
+            Remedy.of("Remove the replica side of semi-sync from its option file, and restart it.");
+    public static final Remedy END_SEMI_SYNC =
+            Remedy.of("Turn automatic failover on again, or shorten the semi-sync timeout of the master.");
+    public static final Remedy RESUME_ALL = Remedy.of(
+            "Check that no asynchronous cluster has a dead master. Then end the pause of all clusters.",
+            Commands.RESUME_ALL);
+    public static final Remedy RESUME_AFTER_RESTORE = Remedy.of(
+            "Check that the group names the real master of every cluster. Then end the pause.", Commands.RESUME_ALL);
+    public static final Remedy FAILOVER_LIMIT = Remedy.of(
+                    "Look for a common cause, such as a firewall, and bring the masters back.")
+            .or(Remedy.ofLastResort(
+                    "If the masters are really dead, start all waiting failovers.",
+                    Commands.RELEASE_FAILOVERS,
+                    UNKNOWN_LOSS));
 
     private Advice() {}
 
-    public static String promoteAfterPossibleLoss(HostPort master) {
-        return "promote a replica. The master " + ServerClauses.MAY_HAVE_LOST_COMMITS
-                + ". If no replica can be brought back, accept an unknown loss with " + Commands.makeWritable(master);
+    // ---- safe steps
+
+    public static Remedy start(HostPort server) {
+        return Remedy.of("Start " + server + ", or repair the network to it.");
     }
 
-    /** For a server that does not replicate, and can rejoin. */
-    public static String rejoin(String alias, HostPort server) {
-        return "rejoin it, after giving it a new server_id if it is a MySQL server from a backup; or remove it with "
-                + Commands.configure(alias, "--remove-server " + server);
+    /** For an unreachable replica. Its start can discard its relay log, so the master must be started first. */
+    public static Remedy bringBack(HostPort replica, HostPort master, ClusterView view) {
+        if (!view.isDown(master)) {
+            return start(replica);
+        }
+        return view.get(replica).state() == ProbeResult.State.REFUSING
+                ? Remedy.of("Start " + master + " first, and " + replica + " afterwards.")
+                : Remedy.of(
+                        "Repair the network to " + replica + ". If that server is down, start " + master + " first.");
     }
 
-    /** @param finding of {@link Prerequisite#REPLICATION_AT_STARTUP} */
-    public static String startAfterRestart(String finding) {
-        return "it " + Prerequisite.REPLICATION_AT_STARTUP.explain(finding);
+    public static Remedy checkMaster(HostPort master) {
+        return Remedy.of(
+                "Connect to " + master
+                        + " from the host of an application. If that works, repair the network between the nodes and the master. Otherwise, restart the master.");
     }
 
-    /** For a server that has neither a source nor a transaction. */
-    public static String fill(String alias, HostPort server) {
-        return "it has no transactions; fill it with " + Commands.rebuild(alias, server);
+    public static Remedy doctor(String alias) {
+        return Remedy.of(
+                "Correct the setting or the account. This command lists what each server needs.",
+                Commands.doctor(alias));
     }
 
-    /** After the operator has aborted a rebuild. */
-    public static String repeatRebuild(String alias, HostPort server) {
-        return "run " + Commands.rebuild(alias, server);
+    public static Remedy show(String alias) {
+        return Remedy.of("Look at the servers and the timeline, and remove the cause.", Commands.show(alias));
     }
 
-    /** For a read-only master that has lost transactions which this server has. */
-    public static String promoteInstead(HostPort ahead) {
-        return "promote a replica. The master has lost transactions that " + ahead
-                + " has, and would reuse their GTIDs if you made it writable";
+    public static Remedy correct(List<Prerequisite> unmet) {
+        return Remedy.of(unmet.stream()
+                .map(row -> ActiveCondition.sentence(row.remedy()))
+                .distinct()
+                .collect(Collectors.joining(" ")));
     }
 
-    /** For a server that could rejoin, but whose identity has changed. */
-    public static String acceptBeforeRejoin(String alias, HostPort server) {
-        return "it " + ServerClauses.IDENTITY_CHANGED + ", so " + text(Condition.IDENTITY_CHANGED, alias, server);
+    public static Remedy checkPublication(String alias) {
+        return Remedy.of(
+                "See who has published it. If it is mistyped, publish the right server. Otherwise, add it with cluster configure --server.",
+                Commands.history(alias));
     }
 
-    /** For a server that seems to have been promoted, but cannot be published because it is recorded as incomplete. */
-    public static String acceptBeforePublish(String alias, HostPort server) {
-        return "it is recorded as incomplete; if its data is complete, run " + Commands.acceptServer(alias, server)
-                + " before you publish it";
+    public static Remedy makeReadOnly(HostPort server) {
+        return Remedy.of("Make " + server + " read-only. Stop it if that hangs.", Commands.makeReadOnly(server));
+    }
+
+    public static Remedy endPause(String alias) {
+        return Remedy.of("End the pause.", Commands.resume(alias));
+    }
+
+    public static Remedy endMaintenance(HostPort server) {
+        return Remedy.of("End the maintenance of " + server + ".", Commands.endMaintenance(server));
+    }
+
+    public static Remedy endCooldown(String alias) {
+        return Remedy.of("When you know why the last master failed, end the cooldown.", Commands.endCooldown(alias));
+    }
+
+    public static Remedy allowOtherDataCentres(String alias) {
+        return Remedy.of("Allow a failover to another data centre.", Commands.configure(alias, "--no-same-dc-only"));
+    }
+
+    public static Remedy abort(String alias) {
+        return Remedy.of("Remove that cause, or abort the operation.", Commands.abort(alias));
+    }
+
+    public static Remedy rejoin(String alias, HostPort server) {
+        return Remedy.of(
+                "Let " + server
+                        + " replicate from the master. A MySQL server from a backup first needs a new server_id.",
+                Commands.rejoin(alias, server));
+    }
+
+    public static Remedy startReplication(String alias, HostPort server) {
+        return Remedy.of("Unless it was stopped on purpose, start its replication.", Commands.rejoin(alias, server));
+    }
+
+    public static Remedy startApplier(HostPort server) {
+        return Remedy.of(
+                "Unless it was stopped on purpose, start its applier.",
+                Commands.mysql(server, "start replica sql_thread"));
+    }
+
+    public static Remedy repairReceiver(HostPort server) {
+        return Remedy.of("Read the error of its receiver, and remove the cause.", Commands.showReplication(server));
+    }
+
+    public static Remedy findSlowApplier(HostPort server) {
+        return Remedy.of(
+                "Look for a long transaction, a backup lock or a full disk on it.",
+                Commands.mysql(server, "show processlist"));
+    }
+
+    /** A rebuild is safe, because it saves errant transactions first, or else is refused. */
+    public static Remedy rebuild(String alias, HostPort server) {
+        return Remedy.of(
+                "Replace the data of " + server
+                        + " with a copy. Any errant transactions are saved first, which needs hooks.pre-rebuild.",
+                Commands.rebuild(alias, server));
+    }
+
+    public static Remedy repeatRebuild(String alias, HostPort server) {
+        return Remedy.of("Remove that cause, and repeat the rebuild.", Commands.rebuild(alias, server));
+    }
+
+    public static Remedy convertMemoryTables() {
+        return Remedy.of("First convert those tables to InnoDB on the master. A rebuild alone does not help.");
+    }
+
+    /** For any cause other than missing ACKs. */
+    public static Remedy unblockWrites(HostPort master, ServerStatus status) {
+        BlockedWrites blocked = Objects.requireNonNull(status.blockedWrites());
+        if (blocked.cause() == BlockedWrites.Cause.FULL_DISK) {
+            return Remedy.of("Free some space on the disk of " + master + ". Do not delete its binary logs by hand.");
+        } else if (blocked.cause() != BlockedWrites.Cause.LOCK) {
+            return Remedy.of("Check the disk and the error log of " + master + ".");
+        }
+        return blocked.holder() > 0
+                ? Remedy.of(
+                        "End the session that holds the lock. If it belongs to a backup, that backup fails.",
+                        Commands.mysql(master, "kill " + blocked.holder()))
+                : Remedy.of(
+                        "Find the session that holds the lock, and end it with KILL.",
+                        Commands.mysql(master, Flavor.ofId(status.id()).findLockHolder()));
+    }
+
+    public static Remedy readServerLog(HostPort server) {
+        return Remedy.of("Read the log of " + server + ", and remove the cause.");
+    }
+
+    // ---- steps that are safe only with a proof
+
+    /** @param isProven whether the master is known to have the writes of every other server */
+    public static Remedy makeWritable(HostPort master, boolean hasSource, boolean isProven) {
+        String command = hasSource ? Commands.detachAndMakeWritable(master) : Commands.makeWritable(master);
+        return isProven
+                ? Remedy.of("Make the master writable. No other server has newer writes.", command)
+                : Remedy.ofLastResort("Make the master writable.", command, UNKNOWN_LOSS);
+    }
+
+    /** @param isProven whether this server is known to have the writes of every other server */
+    public static Remedy publish(RegisteredCluster cluster, HostPort server, boolean isProven) {
+        String command = Commands.publish(cluster, server);
+        return isProven && !cluster.roles().of(server).isReplaced()
+                ? Remedy.of("Publish " + server + ". No other server has newer writes.", command)
+                : Remedy.ofLastResort(
+                        "Make sure that no other server is writable, and publish " + server + ".",
+                        command,
+                        UNKNOWN_LOSS);
+    }
+
+    public static Remedy findNewestServer(String alias) {
+        return Remedy.of(
+                "Start the servers that are down, read-only. Compare their GTID positions to find the newest writes.",
+                Commands.show(alias));
+    }
+
+    public static Remedy losslessFailover(String command) {
+        return Remedy.of("Promote a replica. That loses no acknowledged write.", command);
+    }
+
+    /** Turns a safe command into a last resort, for a cluster in which it would release a lossy failover. */
+    public static Remedy releasingFailover(Remedy release) {
+        return Remedy.ofLastResort(
+                release.step(), release.command(), "The leader can then promote a server at once. " + UNKNOWN_LOSS);
+    }
+
+    // ---- last resorts
+
+    public static Remedy failover(String alias) {
+        return Remedy.ofLastResort(
+                "Promote a replica. If the master is unreachable, first make sure that it is stopped.",
+                Commands.failover(alias),
+                UNKNOWN_LOSS);
+    }
+
+    /** @param candidate null lets the leader choose */
+    public static Remedy forceFailover(String alias, @Nullable HostPort candidate) {
+        return Remedy.ofLastResort(
+                "Force a failover. If the master is unreachable, first make sure that it is stopped.",
+                Commands.forceFailover(alias, candidate),
+                UNKNOWN_LOSS);
+    }
+
+    public static Remedy skipHooks(String alias, @Nullable HostPort candidate) {
+        return Remedy.ofLastResort(
+                "If the hook hangs, do its work by hand, and fail over without any hook.",
+                Commands.failoverWithoutHooks(alias, candidate),
+                "No hook fences the old master. " + UNKNOWN_LOSS);
     }
 
     /**
-     * Returns one clause in lower case, without a full stop; empty for {@link Condition#NONE}.
+     * The cost of a failover.
      *
-     * @param server the server that has the condition
+     * @param lost the transactions that the new master is known to lack
+     * @param isComplete whether the plan proves that no others are lost
      */
-    public static String text(Condition condition, String alias, HostPort server) {
-        String remove = Commands.configure(alias, "--remove-server " + server);
-        String accept = "check its data; to accept it, run " + Commands.acceptServer(alias, server);
-        return switch (condition) {
-            case NONE -> "";
-            case SWITCHOVER_RUNNING, FAILOVER_RUNNING, REBUILD_RUNNING -> "wait for it to complete";
-            case DEAD_MASTER -> "make sure that the master is down or fenced, then promote a replica";
-            case MASTER_IN_MAINTENANCE -> "there is no automatic failover until the maintenance ends; end it with "
-                    + Commands.endMaintenance(server);
-            case UNREACHABLE_MASTER -> "check the network between Heliograph and the master, and whether the master hangs";
-            case MASTER_UNMONITORED -> "if it is mistyped, publish the right one; if it belongs to the cluster, add it with "
-                    + Commands.configure(alias, "--server " + server);
-            case MASTER_PROBE_FAILED -> "check the error, the master's connection limit, and the privileges of Heliograph's user";
-            case STANDBY_CLUSTER -> "to make it independent, stop its replication and make it writable";
-            case WRITES_BLOCKED -> "remove the cause, or fail over to a replica";
-            case MASTER_READ_ONLY -> "make it writable, or promote a replica";
-            case COMMITTING_ALONE -> "start or repair a replica, and the protection returns by itself";
-            case TOO_MANY_CONNECTIONS -> "find the clients that hold the connections, and shrink their pools; or raise max_connections";
-            case SPLIT_BRAIN -> "make it read-only, or stop it if that hangs; if it is the new master, run "
-                    + Commands.publish(alias, server) + " instead";
-            case WRITABLE_REPLICA -> "make it read-only, because writes on a replica become errant transactions";
-            case UNCONFIRMED_PROMOTION -> "if it is, repoint the other replicas to it, or publish it";
-            case UNCONFIRMED_MASTER -> "find the server with the newest writes, make it the only writable one, and publish it; if that is "
-                    + server + ", run " + Commands.publish(alias, server);
-            case STALE_WRITABLE_SERVER -> "make that server read-only, or stop it if that hangs, then promote an up-to-date replica";
-            case REPLICA_PROBE_FAILED -> "fix the error; until then, the replica cannot be promoted";
-            case DEAD_REPLICA -> "start it, or restart it if it hangs; if it is gone for good, run " + remove;
-            case REPLICATION_STOPPED -> "start or repair its replication; until then, the replica cannot be promoted";
-            case REPLICA_LAGGING -> "find out why its applier is slow";
-            case ERRANT_TRANSACTIONS -> "replace its data with " + Commands.rebuild(alias, server)
-                    + "; or remove it with " + remove;
-            case MISSING_SCHEMAS -> "it is neither promoted nor copied. Replace its data with "
-                    + Commands.rebuild(alias, server) + "; if it does not need them, run "
-                    + Commands.acceptServer(alias, server);
-            case REBUILD_BLOCKED -> "remove the cause, or end the rebuild with " + Commands.abortRebuild(alias, server);
-            case REBUILD_FAILED -> "remove the cause, and run " + Commands.rebuild(alias, server);
-            case PURGED_TRANSACTIONS -> "do not repoint it; the leader does that when its applier has got that far. If neither its relay log nor its"
-                    + " source has them, run " + Commands.rebuild(alias, server);
-            case UNMET_PREREQUISITE -> "afterwards, check it with heliograph doctor " + alias;
-            case ACKS_AT_STARTUP -> "remove the replica side of semi-sync from its option file; until its next restart, you must declare it"
-                    + " stopped if it dies";
-            case SEMI_SYNC_LEFT_ON -> "shorten its semi-sync timeout or turn semi-sync off";
-            case IDENTITY_CHANGED -> accept;
-            case MISSING_TRANSACTIONS -> accept + " for the current master, or " + Commands.publish(alias, server)
-                    + " for a new one";
-            case FAILOVER_UNAVAILABLE -> "remove the cause that the message names; correct a setting in the server's option file, too";
-            case NO_REPLICA -> "check replication, and whether all servers are monitored";
-            case NO_MONITORING_QUORUM -> "check that the nodes are running, and have a login under topology in their configuration";
-        };
+    public static String costOfFailover(GtidSet lost, boolean isComplete) {
+        if (!isComplete) {
+            return UNKNOWN_LOSS
+                    + (lost.isEmpty() ? "" : " The new master would lack at least " + lost.sizeText() + ".");
+        }
+        return lost.isEmpty()
+                ? "The clients of the master are disconnected. No acknowledged write is lost."
+                : "It loses at most " + lost.sizeText() + ".";
     }
 
-    /**
-     * The command that usually fixes a MySQL or MariaDB cluster; empty if the operator must investigate first.
-     *
-     * @param server the server that has the condition
-     */
-    public static String command(Condition condition, String alias, HostPort server) {
-        return switch (condition) {
-            case DEAD_MASTER -> Commands.failover(alias);
-            case MASTER_READ_ONLY -> Commands.makeWritable(server);
-            case WRITABLE_REPLICA, SPLIT_BRAIN, STALE_WRITABLE_SERVER -> Commands.makeReadOnly(server);
-            case UNCONFIRMED_PROMOTION -> Commands.publish(alias, server);
-            default -> "";
+    public static Remedy promoteStandby(HostPort standby) {
+        return Remedy.ofLastResort(
+                "Make sure that the master is stopped, and promote " + standby + ".",
+                Commands.promoteStandby(standby),
+                UNKNOWN_LOSS);
+    }
+
+    public static Remedy declareStopped(String alias, HostPort server) {
+        return Remedy.ofLastResort(
+                "Make sure that " + server + " is stopped, and declare that.",
+                Commands.declareStopped(alias, server),
+                "If it is only cut off, the next failover can lose acknowledged writes.");
+    }
+
+    public static Remedy acceptData(String alias, HostPort server) {
+        return Remedy.ofLastResort(
+                "Check the data of " + server + ", and accept it as it is.",
+                Commands.acceptServer(alias, server),
+                "It can then be the master, whatever it lacks. " + UNKNOWN_LOSS);
+    }
+
+    public static Remedy commitAlone(String alias) {
+        return Remedy.ofLastResort(
+                "Let the master commit without ACKs.", Commands.configure(alias, "--no-strict"), ONE_COPY);
+    }
+
+    public static Remedy disableSemiSync(HostPort master, ServerStatus status) {
+        return Remedy.ofLastResort(
+                "Turn semi-sync off on the master.", Commands.disableSemiSync(master, status), ONE_COPY);
+    }
+
+    // ---- both
+
+    public static Remedy enableSemiSync(String alias) {
+        return Remedy.of(
+                        "Turn automatic failover on, which sets semi-sync up.",
+                        Commands.configure(alias, "--auto-failover"))
+                .or(Remedy.ofLastResort(
+                        "Stay asynchronous, and set a maximum data loss.",
+                        Commands.configure(alias, "--max-data-loss 5s"),
+                        "Every failover can lose acknowledged writes."));
+    }
+
+    public static Remedy repairApplier(String alias, HostPort server) {
+        return Remedy.of(
+                        "Read the error of its applier. Correct the row on this replica, with sql_log_bin = 0. Then run START REPLICA.",
+                        Commands.showReplication(server))
+                .or(eraseReplica(alias, server));
+    }
+
+    public static Remedy awaitPurged(String alias, HostPort server) {
+        return Remedy.of(
+                        "Keep its applier running, and do not repoint it. The leader does that once the replica has those transactions.")
+                .or(eraseReplica(alias, server));
+    }
+
+    private static Remedy eraseReplica(String alias, HostPort server) {
+        return Remedy.ofLastResort(
+                "Replace its data with a copy.",
+                Commands.rebuild(alias, server),
+                "The replica is erased, and is out of service until the copy is complete.");
+    }
+
+    public static Remedy unblockRebuild(String alias, HostPort server) {
+        return Remedy.of("Remove that cause. The rebuild then continues.")
+                .or(Remedy.ofLastResort(
+                        "Abort the rebuild.",
+                        Commands.abortRebuild(alias, server),
+                        "If its copy has begun, the server stays incomplete."));
+    }
+
+    /** For a server that is not the one that the nodes knew, or that has lost transactions. */
+    public static Remedy stopChangedServer(HostPort server) {
+        return Remedy.of("Unless you have replaced the data of " + server
+                + " on purpose, stop that server. The other servers may have newer writes.");
+    }
+
+    /** The safe step for a blocker that has none of its own; {@link Remedy#NONE} if its kind suggests none. */
+    public static Remedy forBlocker(String alias, Blocker blocker) {
+
+        return switch (blocker.kind()) {
+            case MISSING_PRIVILEGES, REPLICATION_TEST_FAILED, REPLICATION_SETTINGS, PROBE_FAILED -> doctor(alias);
+            case SPLIT_BRAIN -> findNewestServer(alias);
+            case NO_QUORUM -> START_NODES;
+            default -> Remedy.NONE;
         };
     }
 }

@@ -146,7 +146,11 @@ public final class Commands {
         return "psql -h " + standby.host() + " -p " + standby.port() + " -c 'select pg_promote()'";
     }
 
-    private static String mysql(HostPort server, String statement) {
+    static String showReplication(HostPort server) {
+        return mysql(server, "show replica status\\G");
+    }
+
+    static String mysql(HostPort server, String statement) {
         return "mysql -h " + server.host() + " -P " + server.port() + " -e '" + statement + "'";
     }
 }

@@ -1,11 +1,10 @@
 package io.heliograph.daemon.ha.explain;
 
 import io.heliograph.command.FailoverPolicy;
-import io.heliograph.daemon.ha.model.ActiveCondition;
-import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.net.HostPort;
 import java.math.BigDecimal;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The messages of conditions and of health checks, and their parts. {@link Advice} has the next steps. */
@@ -13,28 +12,54 @@ public final class ConditionText {
 
     public static final String FAILOVER_BLOCKED = "the failover is blocked";
     public static final String SWITCHOVER_BLOCKED = "the switchover is blocked";
-    public static final String FAILOVER_SLOW =
-            "the master is unreachable, and its failover is slow: check its timeline, and that the group has a leader";
+    public static final String FAILOVER_SLOW = "the master is unreachable, and its failover is slow";
     public static final String DEAD_MASTER_BLOCKED = "the master is unreachable, and automatic failover is blocked";
     public static final String STAYS_READ_ONLY = "the master is read-only, and stays so";
     public static final String BEING_PROMOTED = "the master is read-only: the leader is making it writable";
     public static final String AUTOMATIC_FAILOVER_ON = "automatic failover is on";
     public static final String FAILOVER_HANDICAPPED = "an automatic failover could not fence or repoint every server";
     public static final String FAILOVER_UNAVAILABLE = "automatic failover is unavailable";
-    public static final String NEEDS_REPLACEMENT =
-            " --server REPLACEMENT, because a monitored cluster needs two servers";
     public static final String NO_RESPONSE = "no response in time";
 
     public static final String PROBES_LATE =
-            "the node cannot keep up with its probes, so that conditions and failovers can be late; give it more CPU, or raise topology.interval";
-    public static final String DEATH_UNCONFIRMED =
-            "no replica is seen to have lost it, so it may be healthy. Check the network, and promote a replica only if the master is down or fenced";
+            "the node cannot keep up with its probes, so that conditions and failovers can be late";
+    public static final String DEATH_UNCONFIRMED = "no replica is seen to have lost it, so it may be healthy";
+
+    public static final String OTHER_SERVER = "a different server responds at the address of the master";
+    public static final String LOST_TRANSACTIONS = "the master lacks transactions that it had before";
+    public static final String NO_TRANSACTIONS = "it has no transactions";
+    public static final String RECORDED_INCOMPLETE = "it is recorded as incomplete";
+    public static final String MAY_LACK_WRITES = "another server may have newer writes";
 
     private ConditionText() {}
 
+    /** What a condition of the master says if the detector has no detail. */
+    public static String describe(Condition condition) {
+        return switch (condition) {
+            case NONE -> ClusterStatus.PUBLISHED;
+            case DEAD_MASTER -> "the master is unreachable, and no replica has been promoted";
+            case UNREACHABLE_MASTER -> "the master is unreachable for Heliograph, but no replica confirms that it is dead";
+            case PROBE_FAILED -> "the master is reachable, but its probe fails";
+            case STANDBY_CLUSTER -> "the master is read-only, and replicates from another cluster";
+            case MASTER_READ_ONLY -> "the master is read-only, and no other server is writable";
+            case SPLIT_BRAIN -> "a second server is writable, and does not replicate from the master";
+            case UNCONFIRMED_MASTER -> "the last published master is back, but the keys stay empty, because the restored group may have missed a failover";
+            case REPLICATION_STOPPED -> "no replica is replicating from the master, so there is no candidate for a failover";
+            case NO_QUORUM -> "no majority of the nodes is monitoring the servers";
+            default -> "the cluster " + condition.title();
+        };
+    }
+
+    public static String reparentRunning(boolean isFailover) {
+        return isFailover ? "a failover is in progress" : "a switchover is in progress";
+    }
+
+    public static String failoverRefused(String blocker) {
+        return "a manual failover is blocked, because " + blocker;
+    }
+
     public static String bypassesReadOnly(HostPort server) {
-        return server
-                + " commits writes although it is read-only: stop that client, or revoke READ ONLY ADMIN and SUPER from its user";
+        return server + " commits writes although it is read-only";
     }
 
     public static String automaticFailoverTo(HostPort candidate, FailoverPolicy.Timing timing) {
@@ -46,60 +71,24 @@ public final class ConditionText {
         return BigDecimal.valueOf(millis, 3).stripTrailingZeros().toPlainString() + " s";
     }
 
-    /**
-     * Begins a message with the faults that can keep replicas from sending ACKs:
-     * {@code no response from db2:3306, db3:3306; MESSAGE}.
-     */
-    public static String afterFaultsOfReplicas(List<ActiveCondition> faults, String message) {
-        return listOf(Condition.DEAD_REPLICA, "no response from ", faults)
-                + listOf(Condition.REPLICATION_STOPPED, "replication has stopped on ", faults)
-                + listOf(Condition.ERRANT_TRANSACTIONS, "errant transactions on ", faults)
-                + message;
+    public static String full(HostPort server, int limit) {
+        return server + " has used all of its " + limit + " connections, and refuses clients with error 1040";
     }
 
-    private static String listOf(Condition kind, String prefix, List<ActiveCondition> faults) {
-        List<String> servers = faults.stream()
-                .filter(fault -> fault.kind() == kind)
-                .map(fault -> String.valueOf(fault.server()))
-                .toList();
-        return servers.isEmpty() ? "" : prefix + String.join(", ", servers) + "; ";
+    public static String nearlyFull(HostPort server, int percent, int limit) {
+        return server + " has used at least " + percent + " % of its " + limit + " connections";
     }
 
-    public static String committingAlone(HostPort master, String advice) {
-        return master
-                + " commits without semi-sync ACKs, and has the only copy of its newest writes (MariaDB with init_rpl_role"
-                + " can truncate them after a crash): " + advice;
+    public static String needsPurged(HostPort replica, HostPort master) {
+        return replica + " needs transactions that " + master + " has purged from its binary log";
     }
 
-    public static String full(HostPort server, int limit, String advice) {
-        return server + " has used all of its " + limit + " connections, and refuses clients with error 1040: "
-                + advice;
+    public static String acksAtStartup(HostPort replica) {
+        return replica + " has started with semi-sync ACKs on";
     }
 
-    public static String nearlyFull(HostPort server, int percent, int limit, String advice) {
-        return server + " has used at least " + percent + " % of its " + limit + " connections: " + advice;
-    }
-
-    public static String onlyTheApplier(String fault) {
-        return fault + ". Repair only its applier, and leave its source as it is";
-    }
-
-    public static String needsPurged(HostPort replica, HostPort master, String advice) {
-        return replica + " needs transactions that " + master + " has purged from its binary log: " + advice;
-    }
-
-    public static String acksAtStartup(HostPort replica, String advice) {
-        return replica + " has started with semi-sync ACKs on: " + advice;
-    }
-
-    /** Includes the advice: this is also the warning in the response that turns lossless automatic failover off. */
-    public static String semiSyncLeftOn(String alias, HostPort master) {
-        return master + " still waits for semi-sync ACKs, so its commits can block after the replicas restart: "
-                + Advice.text(Condition.SEMI_SYNC_LEFT_ON, alias, master);
-    }
-
-    public static String masterInMaintenance(String until) {
-        return "the master is unreachable, and is in maintenance " + until;
+    public static String semiSyncLeftOn(HostPort master) {
+        return master + " still waits for semi-sync ACKs, so its commits can block after the replicas restart";
     }
 
     public static String faultOf(HostPort server, boolean isFormerMaster, String fault) {
@@ -132,19 +121,6 @@ public final class ConditionText {
 
     public static String rival(HostPort server) {
         return server + " is writable, but is not the published master";
-    }
-
-    public static String failoverRefused(String condition, boolean canBeForced, String blocker) {
-        return condition
-                + (canBeForced
-                        ? ". A manual failover must be forced, which can lose writes: "
-                        : ". A manual failover is blocked: ")
-                + blocker;
-    }
-
-    public static String heldByLimit(List<String> aliases) {
-        return "these clusters have a dead master, and wait: " + String.join(", ", aliases) + "; "
-                + ReadinessText.FAILOVER_LIMIT;
     }
 
     /** For the response to a pause that came too late. */

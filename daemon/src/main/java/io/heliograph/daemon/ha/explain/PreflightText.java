@@ -29,8 +29,8 @@ public final class PreflightText {
     }
 
     /** Adds the option with which the operator can override a blocker. */
-    public static String overridable(String message, Blocker.Kind kind, boolean isFailover) {
-        return message + "; to proceed anyway, add " + (isFailover ? "--force" : "--ignore " + kind.text());
+    public static String ignorable(String message, Blocker.Kind kind) {
+        return message + "; to proceed anyway, add --ignore " + kind.text();
     }
 
     public static String masterUnreachable(HostPort master, String cause, String alias) {
@@ -80,10 +80,6 @@ public final class PreflightText {
 
     public static String olderVersion(HostPort replica, HostPort candidate) {
         return replica + " runs an older version than " + candidate + ", and may fail to replicate from it";
-    }
-
-    public static String identityChanged(HostPort server, String command) {
-        return server + " has other data than before: to accept it, run " + command;
     }
 
     public static String missingPlugins(HostPort server) {

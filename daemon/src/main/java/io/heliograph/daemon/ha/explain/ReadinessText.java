@@ -19,14 +19,13 @@ public final class ReadinessText {
     public static final String NO_CANDIDATE_PREFIX = "no replica can be promoted: ";
     public static final String LOSS_UNKNOWN =
             "no node has probed the master since it started, so that the data loss is unknown";
-    public static final String MAX_DATA_LOSS_OPTION = "--max-data-loss 5s";
     public static final String ONLY_CANDIDATE = "the only candidate";
     public static final String OLDEST_VERSION = "the other servers can replicate from its version";
     public static final String SAME_DATA_CENTRE = "in the data centre of the master";
     public static final String MOST_UP_TO_DATE = "no other candidate is more up to date";
 
     public static final String FAILOVER_LIMIT =
-            "the group has reached its limit of failovers that may lose data (topology.failover-limit); check for a common cause, such as a firewall";
+            "the group has reached its limit of failovers that may lose data (topology.failover-limit)";
     public static final String WOULD_AWAIT_LIMIT =
             "the failover would wait for the group's limit (topology.failover-limit), and a master that is only cut off would accept writes meanwhile";
 
@@ -75,19 +74,14 @@ public final class ReadinessText {
 
     public static String asynchronous(HostPort master) {
         return "commits on " + master
-                + " do not wait for a semi-sync ACK indefinitely, and no maximum data loss is set. --auto-failover sets semi-sync up; to stay asynchronous, set a maximum data loss";
+                + " do not wait for a semi-sync ACK indefinitely, and no maximum data loss is set";
     }
 
-    public static String semiSyncReplicaUnknown(HostPort server, ProbeResult probe, boolean needsDeclaration) {
+    public static String semiSyncReplicaUnknown(HostPort server, ProbeResult probe) {
         return "the semi-sync replica " + server
                 + (probe.isDown() ? " is unreachable" : " has not been probed successfully")
-                + ", and could hold the only copy of an acknowledged write"
-                + (needsDeclaration ? ", unless you are sure that it is stopped" : "");
+                + ", and could hold the only copy of an acknowledged write";
     }
-
-    /** Follows a blocker whose command forces a failover, if a replica and the master are both down. */
-    public static final String ADVICE_BEFORE_FORCE =
-            ". Bring that replica or the master back; if you cannot, power the master off and force a failover, which loses such a write";
 
     public static String notVerifiedYet(HostPort server) {
         return "the semi-sync replica " + server
@@ -97,9 +91,6 @@ public final class ReadinessText {
     public static String mayHaveDiscardedWrites(HostPort server) {
         return "the semi-sync replica " + server + " " + ServerClauses.UNVERIFIED;
     }
-
-    public static final String BRING_MASTER_BACK =
-            ". Bring the master back. If you force a failover instead, the data loss is unknown";
 
     public static String possiblePartition(HostPort replica, boolean isMasterAlive) {
         return replica

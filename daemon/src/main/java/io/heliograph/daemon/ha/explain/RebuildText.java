@@ -61,10 +61,8 @@ public final class RebuildText {
     public static final String MASTER_HAS_LOST = "the master has lost transactions that the copy may have";
     public static final String LEADER_CHANGED = "the leader has changed";
     public static final String CLUSTER_CHANGED = "the cluster has changed since it was checked";
-    public static final String AUTOMATIC_IS_PENDING =
-            ". The leader rebuilds it by itself when another replica of its release series is healthy, hooks.pre-rebuild is set, and no pause or maintenance holds it";
     public static final String NOT_AUTOMATIC =
-            ". It is not rebuilt automatically, because applications may have been told of these writes";
+            "it is not rebuilt automatically, because applications may have been told of these writes";
 
     private RebuildText() {}
 
@@ -90,8 +88,7 @@ public final class RebuildText {
     }
 
     public static String acksAreNeeded(HostPort server) {
-        return "writes would block without the semi-sync ACKs of " + server
-                + "; repair another replica first, or let the master commit alone";
+        return "writes would block without the semi-sync ACKs of " + server + "";
     }
 
     public static String versionMismatch(String donor, String recipient) {
@@ -205,8 +202,8 @@ public final class RebuildText {
         return "the rebuild of " + server + " is waiting: " + cause;
     }
 
-    public static String failed(HostPort server, boolean isIncomplete, String cause, String advice) {
-        return server + " " + (isIncomplete ? INCOMPLETE : "was not rebuilt") + " (" + cause + "): " + advice;
+    public static String failed(HostPort server, boolean isIncomplete) {
+        return server + " " + (isIncomplete ? INCOMPLETE : "was not rebuilt");
     }
 
     public static String incompleteActsAsMaster(HostPort server) {

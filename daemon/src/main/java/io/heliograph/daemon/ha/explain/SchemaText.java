@@ -33,12 +33,7 @@ public final class SchemaText {
     /** @param finding of {@link io.heliograph.daemon.db.Prerequisite#NO_MEMORY_TABLES}, on this server */
     public static String convertBeforeRebuild(HostPort server, String finding) {
         return server + " " + finding
-                + ". Every restart of a replica empties them, and logs that as an errant transaction. A rebuild alone does not help. First convert them to InnoDB on the master";
-    }
-
-    /** @param first what the operator must do before the advice that follows the result */
-    public static String andOnlyThen(String first) {
-        return first + ", and only then ";
+                + ". Every restart of a replica empties them, and logs that as an errant transaction";
     }
 
     public static String emptiedByClone(Tables tables) {

@@ -203,10 +203,8 @@ public final class ServerClauses {
                 : "has " + errant.sizeText() + " that " + master + " lacks: " + errant;
     }
 
-    /** @param force promotes another replica, which lacks these transactions */
-    public static String applyingWhatOthersLack(GtidSet transactions, String force) {
-        return APPLYING_RELAY_LOG + ": wait, and end any backup or lock that holds its applier up. To lose "
-                + transactions.sizeText() + " instead, run " + force;
+    public static String applyingWhatOthersLack(GtidSet transactions) {
+        return APPLYING_RELAY_LOG + ", which has " + transactions.sizeText() + " that the other replicas lack";
     }
 
     public static String slowCatchUp(Duration limit) {

@@ -54,8 +54,9 @@ public final class SetupText {
         boolean endsSemiSync = policy.isLossless()
                 && (next == null || !staysAutomatic || next.policy().isAsynchronous());
         if (endsSemiSync || (next == null && before.roles().master().isSemiSyncLeftOn())) {
-            lines.add(ConditionText.semiSyncLeftOn(before.alias(), master)
-                    + ", with set global rpl_semi_sync_master_enabled = 0 (MySQL: rpl_semi_sync_source_enabled)");
+            lines.add(
+                    ConditionText.semiSyncLeftOn(master)
+                            + ": shorten its semi-sync timeout or turn semi-sync off, with set global rpl_semi_sync_master_enabled = 0 (MySQL: rpl_semi_sync_source_enabled)");
         }
         if (policy.isAutomatic() && !staysAutomatic) {
             lines.add("the replicas keep " + (policy.isLossless() ? "their semi-sync ACKs, " : "") + REPLICA_SETTINGS);

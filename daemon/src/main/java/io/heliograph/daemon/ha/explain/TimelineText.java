@@ -31,6 +31,10 @@ public final class TimelineText {
 
     static final String NOT_FENCED = "not fenced: writes that the old master still accepts are lost";
 
+    /** Continues {@link #hookFailed}. */
+    public static final String FORCE_WAITS_FOR_HOOK =
+            ". A forced failover first waits for it once more, unless it skips all hooks";
+
     private TimelineText() {}
 
     public static String demotionFailed(HostPort master, String cause) {
@@ -143,18 +147,8 @@ public final class TimelineText {
                 + (failure.isEmpty() ? " succeeded" + subject : " failed" + subject + ": " + failure + nextStep);
     }
 
-    /** @param wayPast the command that does without hooks; empty for none */
-    public static String hookRunning(Hook hook, String wayPast) {
-        return "the " + hook.text() + " hook is running"
-                + (wayPast.isEmpty() ? "" : "; if it hangs, do its work by hand, and run " + wayPast);
-    }
-
-    /**
-     * Continues {@link #hookFailed}. The command that skips hooks is not the one offered, because it skips the fence
-     * and post-promote hooks, too.
-     */
-    public static String forceWaitsForHook(String withoutHooks) {
-        return "; a forced failover first waits for it once more, and " + withoutHooks + " runs no hook at all";
+    public static String hookRunning(Hook hook) {
+        return "the " + hook.text() + " hook is running";
     }
 
     public static String hookFailed(Hook hook, String failure) {

@@ -1,5 +1,8 @@
 package io.heliograph.daemon.ha.model;
 
+import io.heliograph.command.Remedy;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -7,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the API, the metrics and the notifications say about a monitored cluster. Immutable.
  *
- * @param conditions all that is wrong, causes before their consequences; empty if all is well. Each has a command
+ * @param conditions all that is wrong, causes before their consequences; empty if all is well.
  * @param proposal the promotion that the nodes have detected, until it is published; null for none
  * @param readiness null for PostgreSQL, and on a node without a login. With automatic failover off, it says what would
  *     happen if it were on
@@ -17,18 +20,20 @@ import org.jspecify.annotations.Nullable;
 public record ClusterStatus(
         List<ActiveCondition> conditions, @Nullable HostPort proposal, @Nullable Readiness readiness, String verdict) {
 
+    /** The verdict on a healthy cluster. */
+    public static final String PUBLISHED = "the master is published";
+
     /** Of a cluster that has not been evaluated yet. */
     public static final ClusterStatus INITIAL = new ClusterStatus(List.of(), null, null);
 
-    private static final ActiveCondition HEALTHY =
-            new ActiveCondition(Condition.NONE, null, Condition.NONE.description(), "");
+    private static final ActiveCondition HEALTHY = new ActiveCondition(Condition.NONE, null, PUBLISHED, Remedy.NONE);
 
     public ClusterStatus {
         conditions = List.copyOf(conditions);
     }
 
     public ClusterStatus(List<ActiveCondition> conditions, @Nullable HostPort proposal, @Nullable Readiness readiness) {
-        this(conditions, proposal, readiness, Condition.NONE.description());
+        this(conditions, proposal, readiness, PUBLISHED);
     }
 
     /** The first of the most severe conditions, for a summary; of the kind {@link Condition#NONE} if there is none. */
@@ -47,13 +52,7 @@ public record ClusterStatus(
     public String message() {
         return proposal == null
                 ? worst().message()
-                : proposal + " is the new master"
-                        + (conditions.isEmpty() ? "" : "; " + condition().description());
-    }
-
-    /** The command of the {@link #worst} condition; empty if all is well. */
-    public String command() {
-        return worst().command();
+                : proposal + " is the new master" + (conditions.isEmpty() ? "" : "; " + worst().message());
     }
 
     public boolean has(Condition kind) {

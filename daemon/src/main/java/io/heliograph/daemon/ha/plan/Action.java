@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.plan;
 
+import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
@@ -94,7 +95,7 @@ public sealed interface Action {
     /**
      * @param text continues a sentence whose subject is the server
      */
-    static List<Action> await(HostPort server, String text, String command) {
-        return List.of(new Action.Wait(new Blocker(Blocker.Kind.WAITING, server, server + " " + text, command)));
+    static List<Action> await(HostPort server, String text, Remedy remedy) {
+        return List.of(new Action.Wait(new Blocker(Blocker.Kind.WAITING, server, server + " " + text, remedy)));
     }
 }

@@ -6,12 +6,12 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.Verdict;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Prerequisite;
 import io.heliograph.daemon.db.Prerequisite.Use;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.DivergenceText;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.explain.SchemaText;
@@ -19,7 +19,6 @@ import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import io.heliograph.daemon.ha.model.ClusterView;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.Prerequisites;
@@ -446,10 +445,10 @@ public final class Candidates {
     private static Fault unusable(ProbeResult probe) {
         return switch (probe.state()) {
             case UNREACHABLE, REFUSING -> new Fault(
-                    Kind.PROBE_FAILED, ServerClauses.unresponsive(probe.note()), Condition.DEAD_REPLICA);
+                    Kind.DEAD_REPLICA, ServerClauses.unresponsive(probe.note()), Condition.DEAD_REPLICA);
             case FAILED -> new Fault(
-                    Kind.PROBE_FAILED, ServerClauses.respondsWithError(probe.note()), Condition.REPLICA_PROBE_FAILED);
-            case OTHER_IDENTITY -> new Fault(Kind.IDENTITY_CHANGED, ServerClauses.IDENTITY_CHANGED, Condition.NONE);
+                    Kind.PROBE_FAILED, ServerClauses.respondsWithError(probe.note()), Condition.PROBE_FAILED);
+            case OTHER_IDENTITY -> new Fault(Kind.DATA_CHANGED, ServerClauses.IDENTITY_CHANGED, Condition.NONE);
             case OUT_OF_SERVICE -> new Fault(Kind.OUT_OF_SERVICE, probe.note(), Condition.NONE);
             case NOT_PROBED, REACHABLE -> new Fault(Kind.PROBE_FAILED, ServerClauses.NOT_PROBED_YET, Condition.NONE);
         };
@@ -567,12 +566,12 @@ public final class Candidates {
 
     private String describe(HostPort server, Verdict.Diverged verdict, Divergence.Difference difference) {
         ProbeResult probe = view.get(server);
-        String accept = Commands.acceptServer(cluster.alias(), server);
+
         GtidSet errant = divergence.hasLiveMaster() ? difference.errant() : probe.errant();
         GtidSet skipped = difference.skipped();
         if (!errant.isEmpty()) {
             return probe.source() != null && probe.server().everOriginated().contains(errant)
-                    ? DivergenceText.errantWithRemedy(errant)
+                    ? ServerClauses.errant(errant)
                     : ServerClauses.diverged(master, errant);
         } else if (!skipped.isEmpty()) {
             return probe.source() == null
@@ -580,8 +579,8 @@ public final class Candidates {
                     : ServerClauses.skippedOwnTransactions(skipped.size(), skipped);
         }
         return difference.suspect().isEmpty()
-                ? DivergenceText.recorded(verdict.cause(), accept)
-                : DivergenceText.hasSuspectGtids(difference.suspect(), accept);
+                ? DivergenceText.recorded(verdict.cause())
+                : DivergenceText.hasSuspectGtids(difference.suspect());
     }
 
     private static Optional<Fault> lagFault(ServerStatus status) {

@@ -1,13 +1,14 @@
 package io.heliograph.daemon.ha.plan;
 
 import io.heliograph.command.MissingSchemas;
+import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.explain.SchemaText;
@@ -142,7 +143,10 @@ public final class FailoverPlan {
                 .filter(server -> blockers.stream().noneMatch(each -> server.equals(each.server())))
                 .toList()
                 .forEach(server -> blockers.add(new Blocker(
-                        Kind.POSSIBLE_DATA_LOSS, server, server + " " + ServerClauses.MAY_HAVE_MORE, force(null))));
+                        at(server).isDown() ? Kind.UNSEEN_REPLICA : Kind.POSSIBLE_DATA_LOSS,
+                        server,
+                        server + " " + ServerClauses.MAY_HAVE_MORE,
+                        bringBack(server).or(force(null)))));
         return blockers;
     }
 
@@ -267,28 +271,28 @@ public final class FailoverPlan {
         if (!probe.isReachable()) {
             boolean needsDeclaration =
                     situation.isMasterStillWriting() && !isHypothetical() && needsDeclaration(server);
-            String advice = probe.isDown() && at(master).isDown() ? ReadinessText.ADVICE_BEFORE_FORCE : "";
             return Optional.of(new Blocker(
-                    Kind.PROBE_FAILED,
+                    probe.isDown() ? Kind.UNSEEN_REPLICA : Kind.PROBE_FAILED,
                     server,
-                    ReadinessText.semiSyncReplicaUnknown(server, probe, needsDeclaration) + advice,
-                    needsDeclaration ? Commands.declareStopped(cluster.alias(), server) : force(null)));
+                    ReadinessText.semiSyncReplicaUnknown(server, probe),
+                    bringBack(server)
+                            .or(needsDeclaration ? Advice.declareStopped(cluster.alias(), server) : force(null))));
         } else if (!isHypothetical() && !Replicas.isVerified(cluster, server, view)) {
-            String advice = view.isReachable(master) ? "" : ReadinessText.BRING_MASTER_BACK;
+            Remedy safe = view.isReachable(master) ? Remedy.NONE : Advice.start(master);
             return Optional.of(new Blocker(
                     Kind.RESTARTED,
                     server,
                     situation.isMasterStillWriting()
                             ? ReadinessText.notVerifiedYet(server)
-                            : ReadinessText.mayHaveDiscardedWrites(server) + advice,
-                    force(null)));
+                            : ReadinessText.mayHaveDiscardedWrites(server),
+                    safe.or(force(null))));
         }
         boolean hearsLostMaster = situation.stage() instanceof Situation.Outlook
                 && view.isDown(master)
                 && probe.hearsSource()
                 && master.equals(probe.source());
         return hearsLostMaster
-                ? Optional.of(new Blocker(Kind.MASTER_REACHABLE, server, ReadinessText.stillConnected(server), ""))
+                ? Optional.of(new Blocker(Kind.MASTER_REACHABLE, server, ReadinessText.stillConnected(server)))
                 : Optional.empty();
     }
 
@@ -324,7 +328,7 @@ public final class FailoverPlan {
      */
     public static Optional<Blocker> blockerOfResuming(RegisteredCluster cluster, ClusterView view) {
         HostPort master = cluster.master().address();
-        String failover = Commands.failover(cluster.alias());
+        Remedy failover = Advice.START_REPLICAS.or(Advice.failover(cluster.alias()));
         return Durability.holderOfLostCommits(cluster, view)
                 .map(holder -> new Blocker(
                         Kind.POSSIBLE_DATA_LOSS,
@@ -538,24 +542,30 @@ public final class FailoverPlan {
         return caveats;
     }
 
-    // ---- commands
+    // ---- advice
+
+    private Remedy bringBack(HostPort replica) {
+        return at(replica).isDown() ? Advice.bringBack(replica, master, view) : Remedy.NONE;
+    }
 
     /** The forced failover that would have a candidate; empty if there is none. */
-    public String forceAnyReplica() {
+    public Remedy forceAnyReplica() {
         return view.reachable().stream()
                 .filter(server -> !server.equals(master) && replicas.canBeForced(server))
                 .min(Comparator.comparing((HostPort server) -> !replicas.canUseRelayLogOf(server))
                         .thenComparing(server -> replicas.has(server, Kind.NO_PROMOTE))
                         .thenComparing(new Ranking(cluster, view).mostCompleteFirst()))
                 .map(this::force)
-                .orElse("");
+                .orElse(Remedy.NONE);
     }
 
-    /** The command that overrides a blocker; empty while the master may be alive, or if it would repeat the request. */
-    public String force(@Nullable HostPort candidate) {
+    /**
+     * The last resort that overrides a blocker; empty while the master may be alive, or if it would repeat the request.
+     */
+    public Remedy force(@Nullable HostPort candidate) {
         boolean isPointless = (situation.stage() instanceof Situation.Outlook outlook && !outlook.isMasterDead())
                 || (request.isForced() && candidate == null);
-        return isPointless ? "" : Commands.forceFailover(cluster.alias(), candidate);
+        return isPointless ? Remedy.NONE : Advice.forceFailover(cluster.alias(), candidate);
     }
 
     private ProbeResult at(HostPort server) {

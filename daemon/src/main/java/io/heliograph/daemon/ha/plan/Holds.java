@@ -1,11 +1,13 @@
 package io.heliograph.daemon.ha.plan;
 
 import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.Remedy;
 import io.heliograph.command.RoleState;
-import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +20,7 @@ public final class Holds {
 
     /** Empty unless the pause ends after {@code millis}; both times are in milliseconds since 1970. */
     public static Optional<Blocker> pause(RegisteredCluster cluster, long pausedUntil, long millis) {
+        Remedy ofGroup = pausedUntil >= ReplicatedState.INDEFINITELY ? Advice.RESUME_AFTER_RESTORE : Advice.RESUME_ALL;
         boolean isOwn = cluster.restrictions().pausedUntil(null) > millis;
         return pausedUntil <= millis
                 ? Optional.empty()
@@ -25,7 +28,7 @@ public final class Holds {
                         Blocker.Kind.PAUSED,
                         null,
                         ReadinessText.paused(Blocker.until(pausedUntil)),
-                        isOwn ? Commands.resume(cluster.alias()) : Commands.RESUME_ALL));
+                        isOwn ? Advice.endPause(cluster.alias()) : ofGroup));
     }
 
     /**
@@ -43,27 +46,23 @@ public final class Holds {
                     Blocker.Kind.MAINTENANCE,
                     master,
                     ReadinessText.masterInMaintenance(master, Blocker.until(restrictions.pausedUntil(master))),
-                    Commands.endMaintenance(master)));
+                    Advice.endMaintenance(master)));
         }
         if (restrictions.cooldownUntil() > millis) {
             blockers.add(new Blocker(
                     Blocker.Kind.COOLDOWN,
                     null,
                     ReadinessText.cooldown(Blocker.until(restrictions.cooldownUntil())),
-                    Commands.endCooldown(cluster.alias())));
+                    Advice.endCooldown(cluster.alias())));
         }
         return blockers;
     }
 
-    /** @param command overrides the blocker; may be empty */
-    public static Blocker unprotected(RegisteredCluster cluster, String command) {
+    /** @param remedy overrides the blocker */
+    public static Blocker unprotected(RegisteredCluster cluster, Remedy remedy) {
         HostPort master = cluster.master().address();
-        return new Blocker(
-                Blocker.Kind.UNPROTECTED,
-                master,
-                cluster.roles().protection() == RoleState.Protection.COMMITTING_ALONE
-                        ? ReadinessText.committingAlone(master)
-                        : ReadinessText.unprotected(master),
-                command);
+        return cluster.roles().protection() == RoleState.Protection.COMMITTING_ALONE
+                ? new Blocker(Blocker.Kind.COMMITTING_ALONE, master, ReadinessText.committingAlone(master), remedy)
+                : new Blocker(Blocker.Kind.UNPROTECTED, master, ReadinessText.unprotected(master), remedy);
     }
 }

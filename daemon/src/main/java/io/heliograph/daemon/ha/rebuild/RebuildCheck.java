@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.rebuild;
 import io.heliograph.command.Placement;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Rebuild.Method;
+import io.heliograph.command.Remedy;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.CopyFacts;
@@ -12,7 +13,7 @@ import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.Prerequisite;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.explain.RebuildText;
@@ -192,12 +193,12 @@ public final class RebuildCheck {
         } else if (isPublished || view.isSecondAddress(server)) {
             return blocker(Kind.SERVER_IN_USE, server, RebuildText.IS_PUBLISHED);
         } else if (site.state().isPausedByRestore()) {
-            return Optional.of(new Blocker(Kind.PAUSED, null, RebuildText.RESTORED, Commands.RESUME_ALL));
+            return Optional.of(new Blocker(Kind.PAUSED, null, RebuildText.RESTORED, Advice.RESUME_AFTER_RESTORE));
         } else if (cluster.isChangingMaster()) {
-            return Optional.of(new Blocker(Kind.WAITING, ReadinessText.REPARENT_RUNNING));
+            return Optional.of(new Blocker(Kind.OPERATION_RUNNING, ReadinessText.REPARENT_RUNNING));
         } else if (!view.get(master).writable()) {
             return blocker(
-                    view.isReachable(master) ? Kind.MASTER_READ_ONLY : Kind.MASTER_UNREACHABLE,
+                    view.isReachable(master) ? Kind.MASTER_READ_ONLY : Kind.UNREACHABLE_MASTER,
                     master,
                     ServerClauses.MASTER_NOT_WRITABLE);
         }
@@ -209,7 +210,7 @@ public final class RebuildCheck {
             // only a hook can replace the files of a server that does not start
             return isStopped() && method() == Method.HOOK
                     ? Optional.empty()
-                    : blocker(Kind.PROBE_FAILED, server, ServerClauses.cannotBeProbed(recipient.note()));
+                    : blocker(Kind.ofUnreadable(recipient), server, ServerClauses.cannotBeProbed(recipient.note()));
         }
         ServerStatus status = recipient.server();
         Optional<HostPort> twin = view.reachable().stream()
@@ -237,14 +238,14 @@ public final class RebuildCheck {
             return Optional.empty();
         } else if (Replicas.hasChangedIdentity(cluster, server, Map.of(server, recipient.server(), master, source))) {
             return Optional.of(new Blocker(
-                    Kind.IDENTITY_CHANGED,
+                    Kind.DATA_CHANGED,
                     server,
                     PreflightText.mustAcceptFirst(server),
-                    Commands.acceptServer(cluster.alias(), server)));
+                    Advice.acceptData(cluster.alias(), server)));
         }
         return recipient.writable()
                 ? Optional.of(new Blocker(
-                        Kind.SPLIT_BRAIN, server, PreflightText.writable(server), Commands.makeReadOnly(server)))
+                        Kind.SPLIT_BRAIN, server, PreflightText.writable(server), Advice.makeReadOnly(server)))
                 : Optional.empty();
     }
 
@@ -255,10 +256,13 @@ public final class RebuildCheck {
                 && (isLossless
                         ? cluster.policy().isStrict()
                         : source.semiSyncTimeoutMillis() > SemiSyncReplicas.ORDINARY_TIMEOUT_MILLIS)) {
-            String command = isLossless
-                    ? Commands.configure(cluster.alias(), "--no-strict")
-                    : Commands.disableSemiSync(master, source);
-            return Optional.of(new Blocker(Kind.SERVER_IN_USE, server, RebuildText.acksAreNeeded(server), command));
+            Remedy withoutAcks =
+                    isLossless ? Advice.commitAlone(cluster.alias()) : Advice.disableSemiSync(master, source);
+            return Optional.of(new Blocker(
+                    Kind.SERVER_IN_USE,
+                    server,
+                    RebuildText.acksAreNeeded(server),
+                    Advice.REPAIR_REPLICA.or(withoutAcks)));
         }
         Optional<HostPort> replica = view.reachable().stream()
                 .filter(other -> server.equals(view.get(other).source()) && replicas.canPassOn(other))
@@ -378,7 +382,7 @@ public final class RebuildCheck {
         return Optional.of(privileges.apply(facts))
                 .filter(missing -> !missing.isEmpty())
                 .map(missing ->
-                        new Blocker(Kind.MISSING_PRIVILEGES, party, missing.cloneMessage(cluster.alias(), party), ""));
+                        new Blocker(Kind.MISSING_PRIVILEGES, party, missing.cloneMessage(cluster.alias(), party)));
     }
 
     // ---- the donor

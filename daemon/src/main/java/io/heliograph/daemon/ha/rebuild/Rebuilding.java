@@ -19,7 +19,7 @@ import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.Tables;
-import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.explain.SchemaText;
@@ -86,7 +86,8 @@ public final class Rebuilding {
     /** These can end by themselves. Any other blocker ends the rebuild. */
     private static final Set<Kind> TRANSIENT_BLOCKERS = EnumSet.of(
             Kind.MASTER_READ_ONLY,
-            Kind.MASTER_UNREACHABLE,
+            Kind.UNREACHABLE_MASTER,
+            Kind.DEAD_REPLICA,
             Kind.PROBE_FAILED,
             Kind.NO_DONOR,
             Kind.SPLIT_BRAIN,
@@ -209,7 +210,7 @@ public final class Rebuilding {
                         server,
                         ConditionText.inMaintenance(
                                 server, Blocker.until(cluster.restrictions().pausedUntil(server))),
-                        Commands.endMaintenance(server)))
+                        Advice.endMaintenance(server)))
                 : Holds.pause(cluster, leader.state().pausedUntil(cluster), now.millis());
     }
 
@@ -609,7 +610,7 @@ public final class Rebuilding {
 
     private List<Action> awaitServer() {
         return await(Blocker.about(
-                Kind.PROBE_FAILED,
+                Kind.ofUnreadable(recipient),
                 server,
                 isStopped() ? RebuildText.MUST_BE_STARTED : ServerClauses.cannotBeProbed(recipient.note())));
     }

@@ -1,9 +1,10 @@
 package io.heliograph.daemon.ha.reparent;
 
 import io.heliograph.command.Placement;
+import io.heliograph.command.Remedy;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
@@ -84,7 +85,7 @@ public record Assessment(
         (isAsynchronous() ? confirmAsynchronous() : checkSemiSync()).ifPresent(blockers::add);
         if (blockers.isEmpty() && isHeldByLimit && isMasterDead) {
             blockers.add(new Blocker(
-                    Blocker.Kind.FAILOVER_LIMIT, null, ReadinessText.FAILOVER_LIMIT, Commands.RELEASE_FAILOVERS));
+                    Blocker.Kind.FAILOVER_LIMIT, null, ReadinessText.FAILOVER_LIMIT, Advice.FAILOVER_LIMIT));
         }
         if (!blockers.isEmpty()) {
             // whatever else blocks, also list each semi-sync replica in maintenance: the operator is about to stop it
@@ -93,12 +94,11 @@ public record Assessment(
                     .forEach(server -> blockers.add(new Blocker(
                             Blocker.Kind.WRITES_BLOCKED,
                             server,
-                            ReadinessText.keepRunning(stoppingBlocksWrites(server)),
-                            "")));
+                            ReadinessText.keepRunning(stoppingBlocksWrites(server)))));
             replicas()
                     .filter(server -> isInSetAndMaintenance(server) && !isIndispensable(server))
-                    .forEach(server -> blockers.add(new Blocker(
-                            Blocker.Kind.MAINTENANCE, server, ReadinessText.stillSemiSyncReplica(server), "")));
+                    .forEach(server -> blockers.add(
+                            new Blocker(Blocker.Kind.MAINTENANCE, server, ReadinessText.stillSemiSyncReplica(server))));
             return new Readiness.Blocked(blockers);
         }
         HostPort best = Objects.requireNonNull(plan.candidate());
@@ -136,7 +136,7 @@ public record Assessment(
         List<Blocker> all = new ArrayList<>();
         ofPlan.stream().filter(each -> each.kind() == Blocker.Kind.SPLIT_BRAIN).forEach(all::add);
         all.addAll(restrictions());
-        ofPlan.stream().filter(each -> each.kind() == Blocker.Kind.UNPROTECTED).forEach(all::add);
+        ofPlan.stream().filter(each -> each.kind().isUnprotected()).forEach(all::add);
         all.addAll(Holds.blockersOfReplacingMaster(cluster, millis));
         ofPlan.stream()
                 .filter(each -> !all.contains(each))
@@ -177,12 +177,12 @@ public record Assessment(
     private List<Blocker> restrictions() {
         List<Blocker> blockers = new ArrayList<>();
         if (cluster.isDemoting()) {
-            blockers.add(new Blocker(Blocker.Kind.WAITING, ReadinessText.REPARENT_RUNNING));
+            blockers.add(new Blocker(Blocker.Kind.OPERATION_RUNNING, ReadinessText.REPARENT_RUNNING));
         }
         if (cluster.policy().isLossless()
                 && !cluster.roles().isProtected()
                 && at(master()).server().semiSyncClients() > replicas().count()) {
-            blockers.add(new Blocker(Blocker.Kind.UNPROTECTED, master(), ReadinessText.unmonitoredAcks(master()), ""));
+            blockers.add(new Blocker(Blocker.Kind.UNPROTECTED, master(), ReadinessText.unmonitoredAcks(master())));
         }
         if (hasLostSemiSync && cluster.roles().isProtected()) {
             blockers.add(Holds.unprotected(cluster, forceFailover(null)));
@@ -210,15 +210,15 @@ public record Assessment(
                                 Blocker.Kind.OTHER_DATA_CENTRE,
                                 server,
                                 ReadinessText.noCandidate(each.message()),
-                                Commands.configure(cluster.alias(), "--no-same-dc-only"));
+                                Advice.allowOtherDataCentres(cluster.alias()));
                     }
-                    String command =
+                    Remedy remedy =
                             kind == Blocker.Kind.MAINTENANCE && each.blockers().size() == 1
-                                    ? Commands.endMaintenance(server)
-                                    : candidates.canBeForced(server) ? forceFailover(server) : "";
-                    return new Blocker(kind, server, ReadinessText.noCandidate(each.message()), command);
+                                    ? Advice.endMaintenance(server)
+                                    : candidates.canBeForced(server) ? forceFailover(server) : Remedy.NONE;
+                    return new Blocker(kind, server, ReadinessText.noCandidate(each.message()), remedy);
                 })
-                .sorted(Comparator.comparing(blocker -> blocker.command().isEmpty()))
+                .sorted(Comparator.comparing(blocker -> !blocker.remedy().hasCommand()))
                 .toList();
     }
 
@@ -230,8 +230,7 @@ public record Assessment(
         return new Blocker(
                 Blocker.Kind.MISSING_PRIVILEGES,
                 server,
-                effect + missingOn(server).message(cluster.alias(), server),
-                "");
+                effect + missingOn(server).message(cluster.alias(), server));
     }
 
     // ---- data loss
@@ -266,7 +265,7 @@ public record Assessment(
                         Blocker.Kind.ASYNCHRONOUS,
                         master(),
                         ReadinessText.asynchronous(master()),
-                        Commands.configure(cluster.alias(), ReadinessText.MAX_DATA_LOSS_OPTION)))
+                        Advice.enableSemiSync(cluster.alias())))
                 : Optional.empty();
     }
 
@@ -287,7 +286,7 @@ public record Assessment(
                 counted.stream().filter(server -> !at(server).isReachable()).toList();
         if (!canDoWithoutVanishedReplicas() && !vanished.isEmpty() && 2 * vanished.size() >= counted.size()) {
             return Optional.of(new Blocker(
-                    Blocker.Kind.PROBE_FAILED,
+                    Blocker.Kind.ofUnreadable(at(vanished.get(0))),
                     vanished.get(0),
                     ReadinessText.possiblePartition(vanished.get(0), isMasterAlive()),
                     forceFailover(null)));
@@ -324,8 +323,7 @@ public record Assessment(
         return !isMasterAlive()
                         && at(server).hearsSource()
                         && master().equals(at(server).source())
-                ? Optional.of(
-                        new Blocker(Blocker.Kind.MASTER_REACHABLE, server, ReadinessText.stillConnected(server), ""))
+                ? Optional.of(new Blocker(Blocker.Kind.MASTER_REACHABLE, server, ReadinessText.stillConnected(server)))
                 : Optional.empty();
     }
 
@@ -436,9 +434,9 @@ public record Assessment(
                 server, cluster.policy().isStrict(), SemiSyncReplicas.ACK_TIMEOUT.toSeconds());
     }
 
-    /** The command that overrides a blocker; empty unless the master is dead. */
-    private String forceFailover(@Nullable HostPort candidate) {
-        return isMasterDead ? Commands.forceFailover(cluster.alias(), candidate) : "";
+    /** The last resort that overrides a blocker; empty unless the master is dead. */
+    private Remedy forceFailover(@Nullable HostPort candidate) {
+        return isMasterDead ? Advice.forceFailover(cluster.alias(), candidate) : Remedy.NONE;
     }
 
     private HostPort master() {

@@ -1,13 +1,14 @@
 package io.heliograph.daemon.ha.reparent;
 
 import io.heliograph.command.RelayLog;
+import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -80,7 +81,7 @@ final class Failover {
                     blocker.kind(),
                     blocker.server(),
                     TimelineText.notResumed(master, blocker.message()),
-                    blocker.command()));
+                    blocker.remedy().or(Advice.START_REPLICAS)));
         }
         return action;
     }
@@ -160,7 +161,7 @@ final class Failover {
         }
         return round.isMasterDead() || round.isReachable(master)
                 ? Action.firstOf(this::checkMayReplaceMaster, () -> step)
-                : Action.await(master, ServerClauses.NO_LONGER_DEAD, Commands.abort(cluster.alias()));
+                : Action.await(master, ServerClauses.NO_LONGER_DEAD, Advice.abort(cluster.alias()));
     }
 
     /** For a master that is replaced although it responds, for example because its commits hang. */
@@ -271,7 +272,7 @@ final class Failover {
         boolean hasReturned = round.hasOldMasterReturnedFor(
                 plan.donors().isEmpty() ? Objects.requireNonNullElse(plan.candidate(), master) : master);
         return Action.firstOf(
-                () -> awaitBlockers(Blocker.Kind.UNPROTECTED::equals),
+                () -> awaitBlockers(Blocker.Kind::isUnprotected),
                 () -> Holds.blockersOfReplacingMaster(cluster, round.now().millis()).stream()
                         .filter(blocker -> !hasReturned || blocker.kind() == Blocker.Kind.MAINTENANCE)
                         .<Action>map(Action.Wait::new)
@@ -405,15 +406,20 @@ final class Failover {
                 .filter(other -> !isForced() || !other.equals(reparent.to()))
                 .orElse(null);
         if (instead != null && !Replicas.contains(round.at(instead), round.at(server))) {
-            // a command that loses data is not the next step while waiting would lose none
+
             GtidSet lost = round.at(server)
                     .server()
                     .retrieved()
                     .subtract(round.at(instead).server().retrieved());
-            return Action.await(server, ServerClauses.applyingWhatOthersLack(lost, force(instead)), "");
+            return Action.await(
+                    server, ServerClauses.applyingWhatOthersLack(lost), Advice.AWAIT_APPLIER.or(force(instead)));
         }
         return Action.await(
-                server, ServerClauses.APPLYING_RELAY_LOG, instead == null ? abortIfMasterIsBack() : force(instead));
+                server,
+                ServerClauses.APPLYING_RELAY_LOG,
+                instead == null
+                        ? abortIfMasterIsBack().or(Advice.AWAIT_APPLIER)
+                        : Advice.AWAIT_APPLIER.or(force(instead)));
     }
 
     /** Only a forced failover discards the only copy of a write. */
@@ -500,18 +506,18 @@ final class Failover {
     }
 
     private List<Action> await(HostPort server, String text) {
-        return Action.await(server, text, isForced() ? "" : Commands.forceFailover(cluster.alias(), null));
+        return Action.await(server, text, isForced() ? Remedy.NONE : Advice.forceFailover(cluster.alias(), null));
     }
 
-    private String force(HostPort candidate) {
-        return Commands.forceFailover(cluster.alias(), candidate);
+    private Remedy force(HostPort candidate) {
+        return Advice.forceFailover(cluster.alias(), candidate);
     }
 
-    private String forceAnyReplica() {
-        return plan.forceAnyReplica().isEmpty() ? abortIfMasterIsBack() : plan.forceAnyReplica();
+    private Remedy forceAnyReplica() {
+        return plan.forceAnyReplica().hasCommand() ? plan.forceAnyReplica() : abortIfMasterIsBack();
     }
 
-    private String abortIfMasterIsBack() {
-        return round.isReachable(master) ? Commands.abort(cluster.alias()) : "";
+    private Remedy abortIfMasterIsBack() {
+        return round.isReachable(master) ? Advice.abort(cluster.alias()) : Remedy.NONE;
     }
 }

@@ -1,7 +1,9 @@
 package io.heliograph.daemon.ha.reparent;
 
+import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Reparent.Fact;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -155,10 +157,11 @@ public final class Hooks {
                         .canBeForced(Objects.requireNonNull(run.newMaster()));
         HostPort candidate = isChosen ? run.newMaster() : null;
         if (result == null) {
-            String wayPast = reparent.isFailover() ? Commands.failoverWithoutHooks(alias, candidate) : "";
+            Remedy remedy = reparent.isFailover() ? Advice.WAIT.or(Advice.skipHooks(alias, candidate)) : Advice.WAIT;
             return List.of(
                     run,
-                    new Action.Wait(new Blocker(Blocker.Kind.WAITING, TimelineText.hookRunning(run.hook(), wayPast))));
+                    new Action.Wait(
+                            new Blocker(Blocker.Kind.WAITING, null, TimelineText.hookRunning(run.hook()), remedy)));
         }
         if (!reparent.isFailover()) {
             return round.rollBack(TimelineText.hookAbortsSwitchover(
@@ -169,10 +172,8 @@ public final class Hooks {
                 Blocker.Kind.HOOK_VETO,
                 null,
                 TimelineText.hookFailed(run.hook(), result.failure)
-                        + (result.wasSlow()
-                                ? TimelineText.forceWaitsForHook(Commands.failoverWithoutHooks(alias, candidate))
-                                : ""),
-                Commands.forceFailover(alias, candidate))));
+                        + (result.wasSlow() ? TimelineText.FORCE_WAITS_FOR_HOOK : ""),
+                Advice.REPAIR_HOOK.or(Advice.forceFailover(alias, candidate)))));
         if (round.now().monotonic().isAfter(result.ended.plus(RETRY_INTERVAL))) {
             actions.add(run);
         }

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.reparent;
 
+import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
 import io.heliograph.command.Step;
@@ -8,6 +9,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.Prerequisite.Use;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.explain.RebuildText;
@@ -20,6 +22,7 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.Candidates.Candidate;
 import io.heliograph.daemon.ha.plan.FailoverPlan;
+import io.heliograph.daemon.ha.plan.Loss;
 import io.heliograph.daemon.ha.plan.Ranking;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.plan.Situation;
@@ -33,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -135,7 +139,7 @@ public final class Preflight {
     private void check(@Nullable HostPort to) {
         if (cluster.isDemoting()
                 && !Objects.requireNonNull(cluster.reparentOrNull()).isFailover()) {
-            block(Kind.SWITCHOVER_RUNNING, PreflightText.switchoverRunning(Commands.show(cluster.alias())));
+            block(Kind.OPERATION_RUNNING, PreflightText.switchoverRunning(Commands.show(cluster.alias())));
         }
         if (request.isFailover()) {
             checkMasterForFailover();
@@ -146,7 +150,10 @@ public final class Preflight {
             // --force does not override a changed identity, so that accepting the server is the way to a candidate
             statuses.keySet().forEach(this::checkIdentity);
             blockers.add(new Blocker(
-                    Kind.NO_CANDIDATE, null, PreflightText.NO_CANDIDATE, plan == null ? "" : forceCommand(plan)));
+                    Kind.NO_CANDIDATE,
+                    null,
+                    PreflightText.NO_CANDIDATE,
+                    plan == null ? Remedy.NONE : lastResort(plan)));
             candidates.all().forEach(this::checkReplica);
         } else {
             checkCandidate(to);
@@ -176,7 +183,7 @@ public final class Preflight {
      * The forced failover that would have a candidate; empty if there is none. It overrides more for a server that it
      * names.
      */
-    private String forceCommand(FailoverPlan failover) {
+    private Remedy lastResort(FailoverPlan failover) {
         return candidatesFor(Request.failover(null, true, "")).eligible().isEmpty()
                 ? failover.forceAnyReplica()
                 : failover.force(null);
@@ -190,10 +197,14 @@ public final class Preflight {
     /** As {@link #block(Kind, String)}, about one server. */
     public void block(Kind kind, @Nullable HostPort server, String message) {
         if (!kind.isIgnorable()) {
-            blockers.add(new Blocker(kind, server, message, ""));
+            blockers.add(new Blocker(kind, server, message));
         } else if (!request.ignores(kind)) {
 
-            blockers.add(new Blocker(kind, server, PreflightText.overridable(message, kind, request.isFailover()), ""));
+            blockers.add(
+                    request.isFailover()
+                            ? new Blocker(
+                                    kind, server, message, Advice.forceFailover(cluster.alias(), request.candidate()))
+                            : new Blocker(kind, server, PreflightText.ignorable(message, kind)));
         }
     }
 
@@ -209,7 +220,7 @@ public final class Preflight {
             blockWithoutStatus(from);
         } else if (!statuses.containsKey(from)) {
             block(
-                    Kind.MASTER_UNREACHABLE,
+                    Kind.UNREACHABLE_MASTER,
                     PreflightText.masterUnreachable(from, outcome(from).message(), cluster.alias()));
         } else if (blocked != null) {
             block(Kind.WRITES_BLOCKED, PreflightText.writesBlocked(from, blocked, cluster.alias()));
@@ -264,10 +275,11 @@ public final class Preflight {
 
     private void checkIdentity(HostPort server) {
         if (at(server).state() == ProbeResult.State.OTHER_IDENTITY && !(request.isFailover() && server.equals(from))) {
-            block(
-                    Kind.IDENTITY_CHANGED,
+            blockers.add(new Blocker(
+                    Kind.DATA_CHANGED,
                     server,
-                    PreflightText.identityChanged(server, Commands.acceptServer(cluster.alias(), server)));
+                    PreflightText.mustAcceptFirst(server),
+                    Advice.acceptData(cluster.alias(), server)));
         }
     }
 
@@ -307,6 +319,11 @@ public final class Preflight {
         return plan == null ? 0 : plan.loss().transactions().size();
     }
 
+    /** What a failover would lose; empty for a switchover. */
+    public Optional<Loss> loss() {
+        return Optional.ofNullable(plan).map(FailoverPlan::loss);
+    }
+
     private FailoverPlan planFailover() {
         DataLoss lastWrites = new DataLoss(
                 Stream.ofNullable(probedMaster)
@@ -335,10 +352,12 @@ public final class Preflight {
             // a missing candidate has its blockers already, one for each replica
             if (each.kind() != Kind.NO_CANDIDATE) {
                 blockers.add(new Blocker(
-                        each.kind() == Kind.SPLIT_BRAIN ? Kind.SPLIT_BRAIN : Kind.POSSIBLE_DATA_LOSS,
+                        each.kind() == Kind.SPLIT_BRAIN || each.kind().isAboutLoss()
+                                ? each.kind()
+                                : Kind.POSSIBLE_DATA_LOSS,
                         each.server(),
                         each.message(),
-                        each.command().isEmpty() && mayReplaceMaster ? failover.force(null) : each.command()));
+                        mayReplaceMaster ? each.remedy().or(failover.force(null)) : each.remedy()));
             }
         }
     }
@@ -414,7 +433,8 @@ public final class Preflight {
         block(
                 outcome(server).cause() == Outcome.Cause.UNSUPPORTED_VERSION
                         ? Kind.UNSUPPORTED_VERSION
-                        : Kind.PROBE_FAILED,
+                        : Kind.ofUnreadable(at(server)),
+                server,
                 PreflightText.probeFailed(server, outcome(server).message()));
     }
 }

@@ -5,7 +5,7 @@ import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
 import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.Operation;
-import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -65,7 +65,9 @@ final class Promotion {
         return round.isReachable(master)
                 ? List.of()
                 : Action.await(
-                        master, ServerClauses.PUBLISHED_BUT_UNREACHABLE, Commands.forceFailover(cluster.alias(), null));
+                        master,
+                        ServerClauses.PUBLISHED_BUT_UNREACHABLE,
+                        Advice.start(master).or(Advice.forceFailover(cluster.alias(), null)));
     }
 
     private List<Action> finishPromotion() {
@@ -85,15 +87,15 @@ final class Promotion {
                         Blocker.Kind.WAITING,
                         master,
                         blocker.message(),
-                        Commands.forceFailover(
-                                cluster.alias(), master.equals(blocker.server()) ? null : blocker.server()))))
+                        Advice.START_REPLICAS.or(Advice.forceFailover(
+                                cluster.alias(), master.equals(blocker.server()) ? null : blocker.server())))))
                 .toList();
     }
 
     /** The old master of a failover can return at any moment. */
     private List<Action> fenceOldMaster() {
         if (attempt.beingFenced != null && !round.hasTakenLongerThan(Attempt.TIMEOUT)) {
-            return Action.await(attempt.beingFenced, ServerClauses.BEING_FENCED, "");
+            return Action.await(attempt.beingFenced, ServerClauses.BEING_FENCED, Advice.WAIT);
         }
         return round.hasTakenLongerThan(Attempt.TIMEOUT) && reparent.semiSync().requiredAcks() > 0
                 ? List.of() // stop trying: without replicas, the old master's commits get no ACK

@@ -1,10 +1,11 @@
 package io.heliograph.daemon.ha.reparent;
 
+import io.heliograph.command.Remedy;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Sample;
@@ -142,7 +143,7 @@ final class Switchover {
                         round.step(Step.Type.CANDIDATE_CHOSEN, TimelineText.caughtUp(candidate, master))));
     }
 
-    private String abort() {
-        return Commands.abort(round.cluster().alias());
+    private Remedy abort() {
+        return Advice.abort(round.cluster().alias());
     }
 }

@@ -1,8 +1,9 @@
 package io.heliograph.daemon.ha.roles;
 
+import io.heliograph.command.Remedy;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.DivergenceText;
 import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.explain.ReadinessText;
@@ -40,23 +41,23 @@ public final class RejoinCheck {
         } else if (cluster.roles().isOutOfService(server)) {
             return blocker(Kind.OUT_OF_SERVICE, server, RebuildText.cannotRejoin(cluster, server));
         } else if (cluster.isChangingMaster()) {
-            return Optional.of(new Blocker(Kind.WAITING, ReadinessText.REPARENT_RUNNING));
+            return Optional.of(new Blocker(Kind.OPERATION_RUNNING, ReadinessText.REPARENT_RUNNING));
         } else if (!view.get(master).writable()) {
             return blocker(
-                    view.isReachable(master) ? Kind.MASTER_READ_ONLY : Kind.MASTER_UNREACHABLE,
+                    view.isReachable(master) ? Kind.MASTER_READ_ONLY : Kind.UNREACHABLE_MASTER,
                     master,
                     ServerClauses.MASTER_NOT_WRITABLE);
         } else if (probe.state() == ProbeResult.State.OTHER_IDENTITY) {
             return Optional.of(new Blocker(
-                    Kind.IDENTITY_CHANGED,
+                    Kind.DATA_CHANGED,
                     server,
                     PreflightText.mustAcceptFirst(server),
-                    Commands.acceptServer(cluster.alias(), server)));
+                    Advice.acceptData(cluster.alias(), server)));
         } else if (!probe.isReachable()) {
-            return blocker(Kind.PROBE_FAILED, server, ServerClauses.cannotBeProbed(probe.note()));
+            return blocker(Kind.ofUnreadable(probe), server, ServerClauses.cannotBeProbed(probe.note()));
         } else if (probe.writable()) {
-            return Optional.of(new Blocker(
-                    Kind.SPLIT_BRAIN, server, PreflightText.writable(server), Commands.makeReadOnly(server)));
+            return Optional.of(
+                    new Blocker(Kind.SPLIT_BRAIN, server, PreflightText.writable(server), Advice.makeReadOnly(server)));
         } else if (probe.isConnected()) {
             return blocker(Kind.WRONG_SOURCE, server, ServerClauses.alreadyReplicates(probe.source()));
         } else if (!status.replicationBlockers().isEmpty()) {
@@ -70,7 +71,7 @@ public final class RejoinCheck {
         if (!errant.isEmpty()) {
             return blocker(Kind.ERRANT_TRANSACTIONS, server, ServerClauses.cannotRejoin(master, errant));
         }
-        String accept = Commands.acceptServer(cluster.alias(), server);
+        Remedy accept = Advice.rebuild(cluster.alias(), server).or(Advice.acceptData(cluster.alias(), server));
         if (!difference.suspect().isEmpty()
                 || cluster.roles().of(server).verdict().hasUnknownData()) {
             return Optional.of(new Blocker(
@@ -83,7 +84,7 @@ public final class RejoinCheck {
                         Kind.ERRANT_TRANSACTIONS,
                         server,
                         server + " " + ServerClauses.wouldSkipOwnTransactions(own),
-                        Commands.rebuild(cluster.alias(), server)));
+                        Advice.rebuild(cluster.alias(), server)));
     }
 
     /** Whether the server replicates from the master already, so that a rejoin would change nothing. */

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.roles;
 
+import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.ServerState;
@@ -214,7 +215,8 @@ public final class Rejoining {
                 && Replicas.isReceiverStarted(replica)
                 && !replica.isConnected()) {
             String error = replica.server().sources().get(0).error();
-            return Action.await(server, ServerClauses.notConnectedYet(replica.source(), error.isEmpty(), error), "");
+            return Action.await(
+                    server, ServerClauses.notConnectedYet(replica.source(), error.isEmpty(), error), Remedy.NONE);
         }
         boolean isEarly = state.of(server).isReplaced() && waited.compareTo(REJOIN_QUIET_PERIOD) < 0;
         return isEarly || !view.isReachable(replica.source()) ? Action.POLL : List.of();

@@ -39,12 +39,13 @@ import java.util.concurrent.CompletionException;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A node's running {@link Controller}, as the API, the metrics and the notifications see it.
  *
- * <p>Threads: any. {@link #status} and {@link #conditions} never block. The methods that query the controller wait for
+ * <p>Threads: any. {@link #status} and {@link #statuses} never block. The methods that query the controller wait for
  * its event loop, usually for less than a millisecond, and throw {@link CompletionException} if it is closed or does
  * not reply within ten seconds.
  */
@@ -143,13 +144,6 @@ public final class LiveController implements AutoCloseable {
         Map<String, ClusterStatus> warned = new HashMap<>(environment.statuses());
         warned.replaceAll((alias, status) -> withDeliveryWarnings(status));
         return warned;
-    }
-
-    /** The monitored clusters that have a condition, by alias. */
-    public Map<String, ClusterStatus> conditions() {
-        Map<String, ClusterStatus> conditions = new HashMap<>(environment.statuses());
-        conditions.values().removeIf(status -> status.conditions().isEmpty());
-        return conditions;
     }
 
     /** Whether this node cannot keep up with its probes. Never blocks. */
@@ -267,15 +261,15 @@ public final class LiveController implements AutoCloseable {
         return environment.reportsOfAll(aliases);
     }
 
-    /**
-     * The {@code node.data-centre} of each member; for one that does not respond within a second, its id, which is the
-     * default. Blocks.
-     */
+    /** The {@code node.data-centre} that a member has last reported, or else its id, which is the default. */
+    public String dataCentreOf(String member) {
+        return environment.dataCentreOf(member);
+    }
+
+    /** Asks the members, and returns the {@link #dataCentreOf} each. Blocks for up to a second. */
     public Set<String> dataCentresOfNodes() {
-        Map<String, String> byId = new HashMap<>();
-        log.members().forEach(member -> byId.put(member.id(), member.id()));
-        reportsOfAll(Set.of()).join().forEach((member, report) -> byId.put(member.id(), report.dataCentre()));
-        return Set.copyOf(byId.values());
+        reportsOfAll(Set.of()).join();
+        return log.members().stream().map(member -> dataCentreOf(member.id())).collect(Collectors.toSet());
     }
 
     /**

@@ -71,6 +71,7 @@ final class LiveEnvironment implements AutoCloseable {
     private final GroupQuery<Query.Fence, String> fenceQuery;
 
     private final Map<String, ClusterStatus> statuses = new ConcurrentHashMap<>();
+    private final Map<String, String> dataCentres = new ConcurrentHashMap<>();
     /** The probe that has resolved each server's host name. */
     private final Map<HostPort, DatabaseProbe> probedBy = new ConcurrentHashMap<>();
     /** A token for each cluster with admin connections, replaced after {@link Effect.Release}. */
@@ -323,10 +324,16 @@ final class LiveEnvironment implements AutoCloseable {
         return reportQuery.broadcast(aliases, REPORT_TIMEOUT).thenApply(answers -> aged(answers, sent));
     }
 
-    private static Map<GroupMember, Report> aged(Map<GroupMember, Optional<Report>> answers, Moment sent) {
+    /** See {@link LiveController#dataCentreOf}. */
+    String dataCentreOf(String member) {
+        return dataCentres.getOrDefault(member, member);
+    }
+
+    private Map<GroupMember, Report> aged(Map<GroupMember, Optional<Report>> answers, Moment sent) {
         long millis = EventLoop.moment().since(sent).toMillis();
         Map<GroupMember, Report> reports = new LinkedHashMap<>();
         answers.forEach((member, answer) -> answer.ifPresent(report -> reports.put(member, report.olderBy(millis))));
+        reports.forEach((member, report) -> dataCentres.put(member.id(), report.dataCentre()));
         return reports;
     }
 

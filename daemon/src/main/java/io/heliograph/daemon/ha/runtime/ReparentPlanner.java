@@ -204,7 +204,7 @@ public final class ReparentPlanner {
                     cluster, Kind.UNSUPPORTED_DATABASE, "switchover and failover support only MySQL and MariaDB");
         }
         if (!monitoring.servers().contains(cluster.master().address())) {
-            return blocked(cluster, Kind.UNMONITORED, unmonitoredMaster(cluster));
+            return blocked(cluster, Kind.MASTER_UNMONITORED, unmonitoredMaster(cluster));
         }
         if (probe == null) {
             return blocked(
@@ -365,7 +365,7 @@ public final class ReparentPlanner {
         Map<HostPort, ServerStatus> statuses = servers.statuses();
         HostPort master = cluster.master().address();
         if (!next.servers().contains(master)) {
-            problems.add(new Blocker(Kind.UNMONITORED, unmonitoredMaster(cluster)));
+            problems.add(new Blocker(Kind.MASTER_UNMONITORED, unmonitoredMaster(cluster)));
             return null;
         }
         List<HostPort> noPromote = next.policy().noPromote();
@@ -418,8 +418,7 @@ public final class ReparentPlanner {
             }
             MissingPrivileges missing = servers.get(address).missingPrivileges(false);
             if (!missing.isEmpty()) {
-                problems.add(
-                        new Blocker(Kind.MISSING_PRIVILEGES, address, missing.message(cluster.alias(), address), ""));
+                problems.add(new Blocker(Kind.MISSING_PRIVILEGES, address, missing.message(cluster.alias(), address)));
             }
         }
         if (isAsync
@@ -436,7 +435,7 @@ public final class ReparentPlanner {
         if (cluster.isDemoting() || !servers.get(master).last().isWritable()) {
             problems.add(
                     cluster.isDemoting()
-                            ? new Blocker(Kind.WAITING, "a switchover or failover is running")
+                            ? new Blocker(Kind.OPERATION_RUNNING, "a switchover or failover is running")
                             : Blocker.about(Kind.MASTER_READ_ONLY, master, "is read-only"));
             return null;
         }
@@ -544,7 +543,8 @@ public final class ReparentPlanner {
             Readiness readiness = controller.assess(alias).orElse(null);
             boolean isSettingUp = readiness instanceof Readiness.Blocked blocked
                     && blocked.blockers().stream()
-                            .anyMatch(each -> each.kind() == Kind.RESTARTED || each.kind() == Kind.UNPROTECTED);
+                            .anyMatch(each ->
+                                    each.kind() == Kind.RESTARTED || each.kind().isUnprotected());
             if (readiness != null && !isSettingUp) {
                 return;
             }
@@ -577,12 +577,12 @@ public final class ReparentPlanner {
 
         String events = servers.get(to).eventBlocker(servers.get(from));
         if (!events.isEmpty()) {
-            return Optional.of(new Blocker(Kind.EVENT_SCHEDULER_OFF, to, events, ""));
+            return Optional.of(new Blocker(Kind.EVENT_SCHEDULER_OFF, to, events));
         }
         ReplicationTest test = servers.get(from)
                 .testReplicationFrom(to, SourceTls.of(servers.get(to).last()));
         if (!test.isOk()) {
-            return Optional.of(new Blocker(Kind.REPLICATION_TEST_FAILED, from, test.message(), ""));
+            return Optional.of(new Blocker(Kind.REPLICATION_TEST_FAILED, from, test.message()));
         }
         if (!mayWrite) {
             return Optional.empty();

@@ -1,19 +1,21 @@
 package io.heliograph.daemon.ha.status;
 
 import io.heliograph.command.Rebuild;
+import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.ServerState;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.condition.Impact;
 import io.heliograph.daemon.ha.explain.Advice;
-import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.explain.SchemaText;
-import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
-import io.heliograph.daemon.ha.model.Condition;
-import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.rebuild.AutoRebuild;
 import io.heliograph.daemon.ha.topology.Prerequisites;
@@ -56,21 +58,23 @@ public record Conditions(
     private static final Duration MAX_FAILOVER = Duration.ofSeconds(15);
 
     /** With any other detection, the master itself is in doubt, and a command that forces a failover could do harm. */
-    private static final Set<Condition> WORKING_MASTER = EnumSet.of(
-            Condition.NONE, Condition.NO_REPLICA, Condition.REPLICA_PROBE_FAILED, Condition.WRITABLE_REPLICA);
+    private static final Set<Condition> WORKING_MASTER =
+            EnumSet.of(Condition.NONE, Condition.REPLICATION_STOPPED, Condition.WRITABLE_REPLICA);
 
     /** Blockers that are no fault. They end by themselves, or when the operator says so. */
     private static final Set<Blocker.Kind> RESTRICTIONS = EnumSet.of(Blocker.Kind.PAUSED, Blocker.Kind.COOLDOWN);
 
+    /** The blockers that a command lifts at once. */
+    private static final Set<Blocker.Kind> LIFTED_BY_COMMAND = EnumSet.of(
+            Blocker.Kind.PAUSED, Blocker.Kind.COOLDOWN, Blocker.Kind.MAINTENANCE, Blocker.Kind.OTHER_DATA_CENTRE);
+
     /**
      * @param before the cluster's last status, which tells since when each condition has lasted
-     * @param withAcceptedCommand see {@link FailoverOffer#withAcceptedCommand}; called only for a condition that has a
-     *     command
+     * @param checkOffer see {@link FailoverOffer#check}; called only for a condition that has a last resort
      */
-    public ClusterStatus status(ClusterStatus before, Instant now, UnaryOperator<ActiveCondition> withAcceptedCommand) {
+    public ClusterStatus status(ClusterStatus before, Instant now, UnaryOperator<ActiveCondition> checkOffer) {
         List<ActiveCondition> conditions = withoutIntermediateStates(list(), before).stream()
-                .map(each -> each.command().isEmpty() ? each : withAcceptedCommand.apply(each))
-                .map(each -> each.command().isEmpty() ? each.withCommand(Commands.show(cluster.alias())) : each)
+                .map(each -> each.remedy().lastResort() == null ? each : checkOffer.apply(each))
                 .map(each -> each.withSince(before.conditions().stream()
                         .filter(each::isSameAs)
                         .map(ActiveCondition::since)
@@ -96,7 +100,7 @@ public record Conditions(
         if (isDiagnosisCurrent()) {
             diagnosis.ofReplicas().stream()
                     .filter(fault -> !isExplainedByRebuild(fault))
-                    .map(fault -> withAutoRebuild(withoutHarmfulAdvice(fault, postponed)))
+                    .map(this::withAutoRebuild)
                     .forEach(all::add);
         }
 
@@ -116,34 +120,26 @@ public record Conditions(
         if ((hasWorkingMaster() || diagnosis.detection().condition() == Condition.WRITES_BLOCKED)
                 && cluster.roles().master().isSemiSyncLeftOn()) {
             all.add(new ActiveCondition(
-                    Condition.SEMI_SYNC_LEFT_ON, null, ConditionText.semiSyncLeftOn(cluster.alias(), master()), ""));
+                    Condition.UNMET_PREREQUISITE, null, ConditionText.semiSyncLeftOn(master()), Advice.END_SEMI_SYNC));
         }
         all.addAll(fullServers); // after the other faults, so that a summary shows those
         for (Blocker blocker : blockers()) {
             if (RESTRICTIONS.contains(blocker.kind())
                     && !cluster.isChangingMaster()
                     && !blockerOfMaster().equals(Optional.of(blocker))) {
-                // do not offer resume, after which the leader would take the unconfirmed master for the real one
-                boolean isUnconfirmed = diagnosis.detection().condition() == Condition.UNCONFIRMED_MASTER;
-                all.add(new ActiveCondition(
+                // without a working master, ending a restriction can make the leader trust the wrong server
+                all.add(ActiveCondition.of(
                         Condition.FAILOVER_UNAVAILABLE,
-                        null,
                         blocker.message(),
-                        isUnconfirmed ? "" : blocker.command()));
+                        diagnosis.detection().awaitsConfirmation()
+                                ? Advice.findNewestServer(cluster.alias())
+                                : remedyOf(blocker)));
             }
         }
         if (cluster.policy().isLossless()) {
             cluster.roles().all(ServerState::startsWithAcks).forEach(server -> all.add(acksAtStartup(server)));
         }
         return all;
-    }
-
-    /** Repairing the replication of such a replica by repointing it would discard its relay log. */
-    private static ActiveCondition withoutHarmfulAdvice(ActiveCondition fault, List<HostPort> postponed) {
-        return fault.kind() == Condition.REPLICATION_STOPPED
-                        && postponed.stream().anyMatch(server -> server.equals(fault.server()))
-                ? new ActiveCondition(fault.kind(), fault.server(), ConditionText.onlyTheApplier(fault.message()), "")
-                : fault;
     }
 
     // ---- transitions
@@ -167,10 +163,13 @@ public record Conditions(
         boolean isInTransition = diagnosis.inTransition().contains(server);
         return switch (condition.kind()) {
             case MASTER_READ_ONLY -> isInTransition && unsettledReparent().isPresent();
-            case REPLICATION_STOPPED, REPLICA_LAGGING -> isInTransition;
+            case REPLICATION_STOPPED -> condition.server() == null
+                    ? diagnosis.inTransition().stream().anyMatch(each -> !each.equals(master()))
+                    : isInTransition;
+            case REPLICA_LAGGING -> isInTransition;
             case ERRANT_TRANSACTIONS -> isInTransition
                     && !cluster.roles().of(server).isDiverged();
-            case NO_REPLICA -> diagnosis.inTransition().stream().anyMatch(each -> !each.equals(master()));
+
             default -> false;
         };
     }
@@ -197,26 +196,28 @@ public record Conditions(
             return Optional.of(
                     wait == null
                             ? new ActiveCondition(
-                                    Condition.REBUILD_RUNNING, server, RebuildText.running(server, rebuild), "")
+                                            Condition.OPERATION_RUNNING,
+                                            server,
+                                            RebuildText.running(server, rebuild),
+                                            Advice.WAIT)
+                                    .withImpact(Impact.STALE_READS)
                             : new ActiveCondition(
-                                    Condition.REBUILD_BLOCKED,
+                                    Condition.REBUILD_STALLED,
                                     server,
                                     RebuildText.blocked(server, wait.message()),
-                                    wait.command()));
+                                    wait.remedy().or(Advice.unblockRebuild(cluster.alias(), server))));
         }
-        if (diagnosis.detection().condition() == Condition.UNCONFIRMED_PROMOTION
+        if (diagnosis.detection().condition() == Condition.UNCONFIRMED_MASTER
                 && server.equals(diagnosis.detection().server())) {
             return Optional.empty(); // do not advise erasing what may be the master
         }
         boolean isIncomplete = roles.of(server).isIncomplete();
-        String message = RebuildText.failed(
-                server,
-                isIncomplete,
-                rebuild.lastStep().text(),
-                rebuild.phase() == Rebuild.Phase.ABORTED
-                        ? Advice.repeatRebuild(cluster.alias(), server)
-                        : Advice.text(Condition.REBUILD_FAILED, cluster.alias(), server));
-        return Optional.of(new ActiveCondition(Condition.REBUILD_FAILED, server, message, ""))
+        Remedy remedy = rebuild.phase() == Rebuild.Phase.ABORTED
+                ? Advice.rebuild(cluster.alias(), server)
+                : Advice.repeatRebuild(cluster.alias(), server);
+        return Optional.of(new ActiveCondition(
+                                Condition.REBUILD_STALLED, server, RebuildText.failed(server, isIncomplete), remedy)
+                        .withFact(rebuild.lastStep().text()))
                 .filter(failed -> isIncomplete
                         || (rebuild.plan().isAutomatic() && roles.of(server).isReplaced()));
     }
@@ -234,10 +235,10 @@ public record Conditions(
         if (!cluster.policy().isAutoRebuild() || fault.kind() != Condition.ERRANT_TRANSACTIONS || server == null) {
             return fault;
         } else if (!cluster.roles().of(server).hasNoAcknowledgedLoss()) {
-            return fault.withMessage(fault.message() + RebuildText.NOT_AUTOMATIC);
+            return fault.withFact(RebuildText.NOT_AUTOMATIC);
         }
         return AutoRebuild.hasNoUnfinishedRebuild(cluster.roles(), server)
-                ? fault.withMessage(fault.message() + RebuildText.AUTOMATIC_IS_PENDING)
+                ? fault.withRemedy(Advice.AWAIT_AUTO_REBUILD)
                 : fault;
     }
 
@@ -251,25 +252,33 @@ public record Conditions(
         Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
         Reparent.Wait wait = reparent.progress().waitingFor();
         if (wait != null) {
-            Condition seen = diagnosis.detection().condition();
             return Optional.of(
                     reparent.isFailover()
                             ? blocked(Condition.DEAD_MASTER, ConditionText.FAILOVER_BLOCKED, Blocker.of(wait))
-                            : blocked(
-                                    seen.severity() == Severity.CRITICAL ? seen : Condition.SWITCHOVER_RUNNING,
-                                    ConditionText.SWITCHOVER_BLOCKED,
-                                    Blocker.of(wait)));
+                            : blockedSwitchover(reparent, Blocker.of(wait)));
         }
         return reparent.isFailover() && cluster.isDemoting() && demotionAge.compareTo(MAX_FAILOVER) > 0
-                ? Optional.of(new ActiveCondition(Condition.DEAD_MASTER, null, ConditionText.FAILOVER_SLOW, ""))
+                ? Optional.of(new ActiveCondition(
+                        Condition.DEAD_MASTER, null, ConditionText.FAILOVER_SLOW, Advice.show(cluster.alias())))
                 : Optional.empty();
+    }
+
+    /** Critical once the master is demoted. */
+    private ActiveCondition blockedSwitchover(Reparent switchover, Blocker blocker) {
+        ActiveCondition blocked = blocked(
+                diagnosis.isCritical() ? diagnosis.detection().condition() : Condition.OPERATION_RUNNING,
+                ConditionText.SWITCHOVER_BLOCKED,
+                blocker);
+        return switchover.timeline().stream().anyMatch(step -> step.type() == Step.Type.WRITES_STOPPED)
+                ? blocked.withImpact(Impact.NO_WRITES)
+                : blocked;
     }
 
     /** With automatic failover, the advice is what the leader does, or why it does nothing. */
     private Optional<ActiveCondition> ofMaster() {
         Condition seen = diagnosis.detection().condition();
         if (seen == Condition.MASTER_READ_ONLY && cluster.isChangingMaster() && !cluster.isDemoting()) {
-            return Optional.of(new ActiveCondition(seen, null, ConditionText.BEING_PROMOTED, ""));
+            return Optional.of(new ActiveCondition(seen, null, ConditionText.BEING_PROMOTED, Advice.WAIT));
         }
         Optional<ActiveCondition> held = blockerOfMaster()
                 .map(blocker -> blocked(
@@ -287,7 +296,8 @@ public record Conditions(
                 ? ConditionText.automaticFailoverTo(
                         ready.candidate(), cluster.policy().timing())
                 : ConditionText.AUTOMATIC_FAILOVER_ON;
-        return Optional.of(new ActiveCondition(seen, null, diagnosis.detection().description() + ": " + reaction, ""));
+        return Optional.of(new ActiveCondition(seen, null, diagnosis.detection().description(), Advice.AWAIT_FAILOVER)
+                .withFact(reaction));
     }
 
     /** What keeps the leader from replacing a dead master, or from making a restarted one writable. */
@@ -311,25 +321,23 @@ public record Conditions(
     }
 
     private ActiveCondition committingAlone() {
-        String message = ConditionText.committingAlone(
-                master(), Advice.text(Condition.COMMITTING_ALONE, cluster.alias(), master()));
-        List<ActiveCondition> faults = isDiagnosisCurrent() ? diagnosis.ofReplicas() : List.of();
-        return new ActiveCondition(
-                Condition.COMMITTING_ALONE, null, ConditionText.afterFaultsOfReplicas(faults, message), "");
+        return Remedies.causedByReplicas(
+                ActiveCondition.of(Condition.COMMITTING_ALONE, ReadinessText.committingAlone(master()), Remedy.NONE),
+                isDiagnosisCurrent() ? diagnosis.ofReplicas() : List.of());
     }
 
     private Optional<ActiveCondition> unavailableFailover() {
 
         List<Blocker> faults = blockers().stream()
                 .filter(blocker -> !RESTRICTIONS.contains(blocker.kind()))
-                .filter(blocker -> blocker.kind() != Blocker.Kind.UNPROTECTED || !isCommittingAlone())
+                .filter(blocker -> !blocker.kind().isUnprotected() || !isCommittingAlone())
                 // just after a crash of the master, older probes still show its replicas as connected
                 .filter(blocker ->
                         blocker.kind() != Blocker.Kind.MASTER_REACHABLE || diagnosis.isMasterCutOffFromNode())
                 .toList();
         // show UNPROTECTED only if there is no other blocker, because it follows from the others
         return faults.stream()
-                .filter(blocker -> blocker.kind() != Blocker.Kind.UNPROTECTED)
+                .filter(blocker -> !blocker.kind().isUnprotected())
                 .findFirst()
                 .or(() -> faults.stream().findFirst())
                 .map(blocker -> blocked(Condition.FAILOVER_UNAVAILABLE, ConditionText.FAILOVER_UNAVAILABLE, blocker))
@@ -346,26 +354,21 @@ public record Conditions(
                 .map(missing -> new ActiveCondition(
                         Condition.MISSING_SCHEMAS,
                         server,
-                        server + " " + SchemaText.lacks(missing) + "; "
-                                + Advice.text(Condition.MISSING_SCHEMAS, cluster.alias(), server),
-                        ""));
+                        server + " " + SchemaText.lacks(missing),
+                        Advice.rebuild(cluster.alias(), server).or(Advice.acceptData(cluster.alias(), server))));
     }
 
     private ActiveCondition needsPurged(HostPort server) {
         return new ActiveCondition(
                 Condition.PURGED_TRANSACTIONS,
                 server,
-                ConditionText.needsPurged(
-                        server, master(), Advice.text(Condition.PURGED_TRANSACTIONS, cluster.alias(), server)),
-                "");
+                ConditionText.needsPurged(server, master()),
+                Advice.awaitPurged(cluster.alias(), server));
     }
 
     private ActiveCondition acksAtStartup(HostPort server) {
         return new ActiveCondition(
-                Condition.ACKS_AT_STARTUP,
-                server,
-                ConditionText.acksAtStartup(server, Advice.text(Condition.ACKS_AT_STARTUP, cluster.alias(), server)),
-                "");
+                Condition.UNMET_PREREQUISITE, server, ConditionText.acksAtStartup(server), Advice.REMOVE_ACKS_OPTION);
     }
 
     private List<Blocker> blockers() {
@@ -387,7 +390,53 @@ public record Conditions(
         return cluster.master().address();
     }
 
-    private static ActiveCondition blocked(Condition condition, String symptom, Blocker blocker) {
-        return new ActiveCondition(condition, null, symptom + ": " + blocker.message(), blocker.command());
+    private ActiveCondition blocked(Condition condition, String symptom, Blocker blocker) {
+        return ActiveCondition.of(condition, symptom, remedyOf(blocker))
+                .withFact(blocker.message())
+                .withCause(blocker.server());
+    }
+
+    /** Completes the remedy of a blocker, so that it has a safe step. */
+    private Remedy remedyOf(Blocker blocker) {
+        Remedy own = mayLoseWritesIfLifted(blocker) ? Advice.releasingFailover(blocker.remedy()) : blocker.remedy();
+        ActiveCondition ofMaster = diagnosis.ofMaster();
+        Remedy fallback = Advice.show(cluster.alias());
+        if (isReplacingDeadMaster()) {
+            fallback = Advice.start(master());
+        } else if (ofMaster != null && diagnosis.isCritical() && !cluster.isChangingMaster()) {
+            fallback = ofMaster.remedy().withoutLastResort();
+        }
+        return own.or(Advice.forBlocker(cluster.alias(), blocker)).or(fallback);
+    }
+
+    /** Whether the command that lifts a blocker can make the leader promote a server that lacks writes. */
+    private boolean mayLoseWritesIfLifted(Blocker blocker) {
+        if (!LIFTED_BY_COMMAND.contains(blocker.kind())
+                || blocker.remedy().command().isEmpty()
+                || !(diagnosis.isCritical() || isFailingOver())) {
+            return false;
+        }
+        ActiveCondition ofMaster = diagnosis.ofMaster();
+        // a read-only master needs no last resort if it is known to have the newest writes
+        boolean hasNewestWrites = ofMaster != null
+                && ofMaster.kind() == Condition.MASTER_READ_ONLY
+                && ofMaster.remedy().lastResort() == null;
+        return blocker.remedy().equals(Advice.RESUME_AFTER_RESTORE)
+                || !(cluster.policy().isLossless() || hasNewestWrites);
+    }
+
+    /** A master that was reachable when its failover began is among the witnesses. */
+    private boolean isReplacingDeadMaster() {
+        return isFailingOver()
+                && cluster.isDemoting()
+                && !Objects.requireNonNull(cluster.reparentOrNull())
+                        .baseline()
+                        .witnesses()
+                        .contains(master());
+    }
+
+    private boolean isFailingOver() {
+        return cluster.isChangingMaster()
+                && Objects.requireNonNull(cluster.reparentOrNull()).isFailover();
     }
 }

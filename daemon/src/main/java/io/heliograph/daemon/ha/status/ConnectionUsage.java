@@ -1,12 +1,12 @@
 package io.heliograph.daemon.ha.status;
 
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.condition.Impact;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.ConditionText;
-import io.heliograph.daemon.ha.model.ActiveCondition;
-import io.heliograph.daemon.ha.model.Condition;
-import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.fsm.RegisteredCluster;
@@ -71,13 +71,13 @@ public final class ConnectionUsage {
             Episode episode = nearlyFull.get(server);
             if (episode != null && hasLasted(episode)) {
                 boolean isFull = hasLasted(full.get(server));
-                String advice = Advice.text(Condition.TOO_MANY_CONNECTIONS, cluster.alias(), server);
+
                 String message = isFull
-                        ? ConditionText.full(server, episode.limit(), advice)
-                        : ConditionText.nearlyFull(server, WARNING_PERCENT, episode.limit(), advice);
+                        ? ConditionText.full(server, episode.limit())
+                        : ConditionText.nearlyFull(server, WARNING_PERCENT, episode.limit());
                 boolean isCritical = isFull && server.equals(cluster.master().address());
-                all.add(new ActiveCondition(Condition.TOO_MANY_CONNECTIONS, server, message, "")
-                        .withSeverity(isCritical ? Severity.CRITICAL : Severity.WARNING));
+                all.add(new ActiveCondition(Condition.TOO_MANY_CONNECTIONS, server, message, Advice.SHRINK_POOLS)
+                        .withImpact(isCritical ? Impact.NO_CONNECTIONS : Impact.NONE_YET));
             }
         }
         return all;

@@ -1,9 +1,15 @@
 package io.heliograph.daemon.ha.status;
 
+import io.heliograph.command.Remedy;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.condition.Impact;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ConditionText;
-import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.plan.Loss;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.reparent.Preflight;
 import io.heliograph.fsm.RegisteredCluster;
@@ -15,54 +21,89 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps a condition from offering a failover that its {@link Preflight} would refuse. */
+/**
+ * Checks the failover that a condition offers as its last resort. The same {@link Preflight} decides when the operator
+ * runs it, so the advice and the command cannot disagree.
+ */
 public final class FailoverOffer {
 
     /** Each failover that a condition can offer, by its command. */
     private final Map<String, Request> requests = new LinkedHashMap<>();
 
-    private final String alias;
-    private final Function<Request, List<Blocker>> preflight;
+    private final RegisteredCluster cluster;
+    private final Function<Request, Preflight> preflight;
 
-    /**
-     * @param cluster must be monitored
-     * @param preflight returns the blockers of a request
-     */
-    public FailoverOffer(RegisteredCluster cluster, Function<Request, List<Blocker>> preflight) {
-        this.alias = cluster.alias();
+    /** @param cluster must be monitored */
+    public FailoverOffer(RegisteredCluster cluster, Function<Request, Preflight> preflight) {
+        this.cluster = cluster;
         this.preflight = preflight;
-        requests.put(Commands.failover(alias), Request.failover(null, false, ""));
+        requests.put(Commands.failover(cluster.alias()), Request.failover(null, false, ""));
         addForced(null);
         cluster.servers().forEach(this::addForced);
     }
 
     private void addForced(@Nullable HostPort candidate) {
-        requests.put(Commands.forceFailover(alias, candidate), Request.failover(candidate, true, ""));
+        requests.put(Commands.forceFailover(cluster.alias(), candidate), Request.failover(candidate, true, ""));
     }
 
     /**
-     * Returns the condition unchanged, unless it offers a failover that would be refused. Then its message says why,
-     * and it offers a forced failover instead, if that would be accepted.
+     * Gives an offered failover the cost that its plan states. A failover that would be refused is replaced by one that
+     * would be accepted. Any other condition is returned unchanged.
      */
-    public ActiveCondition withAcceptedCommand(ActiveCondition condition) {
-        Request offered = requests.get(condition.command());
-        List<Blocker> blockers = offered == null ? List.of() : preflight.apply(offered);
-        if (blockers.isEmpty()) {
+    public ActiveCondition check(ActiveCondition condition) {
+        Remedy.LastResort offered = condition.remedy().lastResort();
+        Request request = offered == null ? null : requests.get(offered.command());
+        if (offered == null || request == null) {
             return condition;
         }
-        String forced = Stream.concat(
-                        blockers.stream().map(Blocker::command), Stream.of(Commands.forceFailover(alias, null)))
-                .filter(this::isAccepted)
-                .findFirst()
-                .orElse("");
-        return condition
-                .withMessage(ConditionText.failoverRefused(
-                        condition.message(), !forced.isEmpty(), blockers.get(0).message()))
-                .withCommand(forced);
+        Preflight checked = preflight.apply(request);
+        if (!checked.blockers().isEmpty()) {
+            return withAlternative(condition, checked.blockers());
+        }
+        Loss loss = checked.loss().orElseThrow();
+        // with any other impact, the master may only be locked or cut off, and is better repaired than replaced
+        boolean isSafe = !request.isForced()
+                && loss.isNone()
+                && loss.caveats().isEmpty()
+                && condition.impact() == Impact.NO_WRITES;
+        return condition.withRemedy(
+                isSafe
+                        ? Advice.losslessFailover(offered.command())
+                        : condition
+                                .remedy()
+                                .withoutLastResort()
+                                .or(Remedy.ofLastResort(offered.step(), offered.command(), costOf(request, loss))));
     }
 
-    private boolean isAccepted(String command) {
-        Request request = requests.get(command);
-        return request != null && preflight.apply(request).isEmpty();
+    /** A forced failover waits for nothing that would prove a bound. */
+    private static String costOf(Request request, Loss loss) {
+        boolean isComplete =
+                !request.isForced() && !loss.isUnknown() && loss.caveats().isEmpty();
+        return Advice.costOfFailover(loss.isNone() ? GtidSet.NONE : loss.transactions(), isComplete);
+    }
+
+    private ActiveCondition withAlternative(ActiveCondition condition, List<Blocker> blockers) {
+        Blocker first = blockers.get(0);
+        Remedy withoutFailover = condition.kind() == Condition.MASTER_READ_ONLY
+                ? Advice.makeWritable(cluster.master().address(), false, false)
+                : Remedy.NONE;
+        Remedy forced = Stream.concat(
+                        blockers.stream().map(Blocker::remedy), Stream.of(Advice.forceFailover(cluster.alias(), null)))
+                .filter(this::isAccepted)
+                .findFirst()
+                .orElse(withoutFailover);
+        Remedy safe = condition.kind() == Condition.MASTER_READ_ONLY
+                ? first.remedy().or(condition.remedy())
+                : condition.remedy();
+        return check(condition
+                .withFact(ConditionText.failoverRefused(first.message()))
+                .withRemedy(safe.withoutLastResort().or(forced)));
+    }
+
+    private boolean isAccepted(Remedy remedy) {
+        Request request = remedy.lastResort() == null
+                ? null
+                : requests.get(remedy.lastResort().command());
+        return request != null && preflight.apply(request).blockers().isEmpty();
     }
 }

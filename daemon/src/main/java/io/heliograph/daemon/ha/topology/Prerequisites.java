@@ -1,17 +1,18 @@
 package io.heliograph.daemon.ha.topology;
 
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.Filters;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.Prerequisite;
 import io.heliograph.daemon.db.Prerequisite.Use;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.SchemaText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
-import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.fsm.RegisteredCluster;
@@ -19,7 +20,6 @@ import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -110,16 +110,23 @@ public record Prerequisites(RegisteredCluster cluster, ClusterView view) {
     /** One condition for each reachable server whose violations rule something out. */
     public List<ActiveCondition> conditions() {
         return view.reachable().stream()
-                .map(server -> new ActiveCondition(Condition.UNMET_PREREQUISITE, server, describe(server), ""))
-                .filter(condition -> !condition.message().isEmpty())
+                .flatMap(server -> conditionOf(server).stream())
                 .toList();
     }
 
-    private String describe(HostPort server) {
-        return of(server).stream()
+    private Optional<ActiveCondition> conditionOf(HostPort server) {
+        List<Violation> violations = of(server).stream()
                 .filter(each -> !each.row().ruledOut().isEmpty() && isRelevant(each))
-                .map(Violation::message)
-                .collect(Collectors.joining(". "));
+                .toList();
+        List<String> facts = violations.stream()
+                .map(each -> server + " " + each.row().withReason(each.finding()))
+                .toList();
+        return facts.stream().findFirst().map(first -> new ActiveCondition(
+                        Condition.UNMET_PREREQUISITE,
+                        server,
+                        first,
+                        Advice.correct(violations.stream().map(Violation::row).toList()))
+                .withFacts(facts.subList(1, facts.size())));
     }
 
     /** What the operator must do first if the copy would have MEMORY tables, and so become errant again. */

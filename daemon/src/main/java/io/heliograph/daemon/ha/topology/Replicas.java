@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.topology;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.RelayLog;
+import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
@@ -11,7 +12,7 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -313,14 +314,14 @@ public final class Replicas {
                             && view.results().allMatch(other -> contains(rival, other));
                     ProbeResult master = view.get(cluster.master().address());
                     // no failover replaces a working master: the operator must make one of the two read-only
-                    String otherwise = master.writable() && !cluster.isDemoting()
-                            ? ""
-                            : Commands.forceFailover(cluster.alias(), null);
+                    Remedy otherwise = master.writable() && !cluster.isDemoting()
+                            ? Remedy.NONE
+                            : Advice.forceFailover(cluster.alias(), null);
                     return new Blocker(
                             Blocker.Kind.SPLIT_BRAIN,
                             server,
                             ConditionText.rival(server),
-                            isComplete ? Commands.publish(cluster, server) : otherwise);
+                            isComplete ? Advice.publish(cluster, server, false) : otherwise);
                 });
     }
 

@@ -4,9 +4,10 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.command.Placement;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.condition.Impact;
 import io.heliograph.daemon.db.ServerStatus.Source;
-import io.heliograph.daemon.ha.model.ActiveCondition;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.Candidates.Candidate;
@@ -40,16 +41,16 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
     /** orchestrator's analysis code for each condition of a master. */
     private static final Map<Condition, String> ANALYSES = Map.of(
             Condition.DEAD_MASTER, "DeadMaster",
-            Condition.STALE_WRITABLE_SERVER, "DeadMaster",
+            Condition.SPLIT_BRAIN, "DeadMaster",
             Condition.UNREACHABLE_MASTER, "UnreachableMaster",
-            Condition.MASTER_PROBE_FAILED, "UnreachableMaster",
-            Condition.NO_REPLICA, "AllMasterReplicasNotReplicating",
+            Condition.PROBE_FAILED, "UnreachableMaster",
+            Condition.REPLICATION_STOPPED, "AllMasterReplicasNotReplicating",
             Condition.WRITES_BLOCKED, "LockedSemiSyncMaster");
 
     /** orchestrator's problem name for each condition of a replica. */
     private static final Map<Condition, String> PROBLEMS = Map.of(
             Condition.DEAD_REPLICA, "last_check_invalid",
-            Condition.REPLICA_PROBE_FAILED, "last_check_invalid",
+            Condition.PROBE_FAILED, "last_check_invalid",
             Condition.REPLICATION_STOPPED, "not_replicating",
             Condition.REPLICA_LAGGING, "replication_lag",
             Condition.ERRANT_TRANSACTIONS, "errant_gtid");
@@ -235,7 +236,9 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
         return OrchestratorResponses.ok(
                 "Analysis", Json.list(clusters.flatMap(cluster -> controller.status(cluster.alias()).stream()
                         .flatMap(status -> status.conditions().stream())
-                        .filter(condition -> ANALYSES.containsKey(condition.kind()))
+                        .filter(condition -> ANALYSES.containsKey(condition.kind())
+                                && (condition.server() == null || condition.severity() == Condition.Severity.CRITICAL)
+                                && condition.impact() != Impact.WRITES_LOST)
                         .map(condition -> analysis(cluster, condition)))));
     }
 

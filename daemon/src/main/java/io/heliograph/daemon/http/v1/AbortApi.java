@@ -7,12 +7,11 @@ import io.heliograph.command.Command.AbortReparent.Expected;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.admin.Reparents;
-import io.heliograph.daemon.ha.explain.Commands;
-import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.runtime.LiveController;
-import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.daemon.health.ClusterReport;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -27,9 +26,11 @@ import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record AbortApi(
         LocalNode node, LiveController controller, WriteService service, WriteHandler writes, DryRuns dryRuns) {
+
+    private static final Duration DIAGNOSIS_TIMEOUT = Duration.ofSeconds(4);
 
     @RequestSchema("abort")
     record Abort(
@@ -69,7 +72,7 @@ public record AbortApi(
             boolean blank,
             boolean cooldownBegan,
             @Nullable Instant cooldownUntil,
-            String nextStep,
+            List<ProblemJson> problems,
             List<TopologyApi.DiscoveredServer> servers,
             @JsonInclude(Include.NON_NULL) @Nullable OperationJson lastOperation) {}
 
@@ -106,6 +109,7 @@ public record AbortApi(
             return dryRuns.ofCluster(alias, command);
         }
         RegisteredCluster before = node.cluster(alias);
+        Optional<ClusterStatus> statusBefore = controller.status(alias);
         WriteOutcome outcome = writes.commit(
                 request, () -> service.append(command, request.caller().nameInHistory()));
         if (!(outcome instanceof WriteOutcome.Committed committed)) {
@@ -120,6 +124,7 @@ public record AbortApi(
         if (committed.changed() && reparent != null) {
             // a switchover rolls back
             ReparentApi.awaitPromotion(node, alias, reparent.id()).join();
+            awaitDiagnosis(alias, statusBefore);
         }
         RegisteredCluster cluster = node.cluster(alias);
         Map<HostPort, ProbeResult> probes = probe(cluster);
@@ -132,7 +137,7 @@ public record AbortApi(
                 isBlank,
                 cooldownUntil > before.restrictions().cooldownUntil(),
                 ClusterJson.deadline(cooldownUntil),
-                nextStep(cluster, isBlank, probes),
+                ProblemJson.listOf(ClusterReport.of(cluster, node.state(), controller)),
                 TopologyApi.probed(probes),
                 OperationJson.lastOf(cluster)));
     }
@@ -148,39 +153,16 @@ public record AbortApi(
                         .servers();
     }
 
-    private static String nextStep(RegisteredCluster cluster, boolean isBlank, Map<HostPort, ProbeResult> probes) {
-        String alias = cluster.alias();
-        HostPort master = cluster.master().address();
-        ProbeResult probe = probes.get(master);
-        List<HostPort> writable = probes.entrySet().stream()
-                .filter(each -> each.getValue().writable())
-                .map(Map.Entry::getKey)
-                .toList();
-        if (cluster.isChangingMaster()) {
-            return "the leader is still making " + master + " writable; to stop that too, run heliograph abort " + alias
-                    + " again";
-        } else if (probe == null) {
-            return "this node has not probed the master; run heliograph cluster show " + alias;
-        } else if (writable.size() > 1) {
-            return "several servers are writable; make all but one read-only, then run heliograph cluster show "
-                    + alias;
-        } else if (writable.size() == 1 && (isBlank || !probe.writable())) {
-            return "if " + writable.get(0) + " is to be the master, run heliograph publish " + alias + " "
-                    + writable.get(0);
-        } else if (probe.writable()) {
-            return master + " accepts writes; repoint and start any replica that does not replicate from it";
-        }
-        Blocker ofResuming = FailoverPlan.blockerOfResuming(cluster, Replicas.view(cluster, probes))
-                .orElse(null);
-        if (ofResuming != null) {
-            return ofResuming.message() + "; leave it read-only, and run " + ofResuming.command();
-        } else if (probe.source() != null) {
-            return master + " is published, but is still a replica; when it has applied its relay log, run "
-                    + Commands.detachAndMakeWritable(master);
-        }
-        return probe.isReachable()
-                ? "no server accepts writes; to keep the master, run " + Commands.makeWritable(master)
-                : "no reachable server accepts writes; start " + master
-                        + ", or make sure that it is down and run heliograph failover " + alias;
+    /**
+     * Waits until the nodes have diagnosed the servers again, so that the advice is that of {@code heliograph status}.
+     */
+    private void awaitDiagnosis(String alias, Optional<ClusterStatus> beforeAbort) {
+        Polling.await(System.nanoTime() + DIAGNOSIS_TIMEOUT.toNanos(), 50, () -> {
+                    Optional<ClusterStatus> status = controller.status(alias);
+                    return (!status.equals(beforeAbort) || status.equals(Optional.of(ClusterStatus.INITIAL)))
+                            && status.filter(each -> each.has(Condition.OPERATION_RUNNING))
+                                    .isEmpty();
+                })
+                .join();
     }
 }

@@ -10,11 +10,12 @@ import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.ServerState;
 import io.heliograph.daemon.admin.Declaration;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition.Severity;
 import io.heliograph.daemon.config.Durations;
-import io.heliograph.daemon.ha.model.ActiveCondition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
-import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.runtime.LiveController;
+import io.heliograph.daemon.health.ClusterReport;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.json.ResponseSchema;
@@ -27,6 +28,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -41,35 +43,29 @@ public record ClusterJson(LocalNode node, LiveController controller) {
             long revision,
             boolean blank,
             @JsonInclude(Include.NON_NULL) @Nullable Severity severity,
+            List<ProblemJson> problems,
             @JsonUnwrapped @Nullable Monitored monitored,
             @JsonUnwrapped LocalNode.Age age,
             List<Entry> entries,
             Map<String, Map<String, Boolean>> delivered,
             @JsonInclude(Include.NON_NULL) @Nullable OperationJson lastOperation) {}
 
-    /** What only a monitored cluster has. The first four fields describe its worst condition. */
+    /** What only a monitored cluster has. The first three fields describe its worst condition. */
     record Monitored(
             String condition,
             Instant since,
             String message,
-            String command,
             List<ConditionJson> conditions,
             @Nullable HostPort proposal,
             @Nullable ReadinessJson readiness,
             MonitoringJson monitoring,
             List<RebuildJson> rebuilds) {}
 
-    record ConditionJson(
-            String name, @Nullable HostPort server, Severity severity, Instant since, String message, String command) {
+    record ConditionJson(String name, @Nullable HostPort server, Severity severity, Instant since, String message) {
 
         static ConditionJson of(ActiveCondition active) {
             return new ConditionJson(
-                    active.kind().text(),
-                    active.server(),
-                    active.severity(),
-                    active.since(),
-                    active.message(),
-                    active.command());
+                    active.kind().text(), active.server(), active.severity(), active.since(), active.message());
         }
     }
 
@@ -104,8 +100,8 @@ public record ClusterJson(LocalNode node, LiveController controller) {
     }
 
     private Cluster of(RegisteredCluster cluster, @Nullable OperationJson lastOperation, boolean assessesAgain) {
-        boolean isBlank = node.state().isBlank(cluster);
-        ClusterStatus status = controller.status(cluster.alias()).orElse(ClusterStatus.INITIAL);
+        ClusterReport report = ClusterReport.of(cluster, node.state(), controller);
+        ClusterStatus status = Objects.requireNonNullElse(report.status(), ClusterStatus.INITIAL);
         Monitored monitored = cluster.monitoring().isEmpty()
                 ? null
                 : monitored(
@@ -117,8 +113,9 @@ public record ClusterJson(LocalNode node, LiveController controller) {
                 cluster.name(),
                 cluster.master().address(),
                 cluster.revision().value(),
-                isBlank,
-                monitored != null || isBlank ? severity(status, isBlank) : null,
+                report.isBlank(),
+                monitored != null || report.severity() != Severity.OK ? report.severity() : null,
+                ProblemJson.listOf(report),
                 monitored,
                 node.age(),
                 node.state()
@@ -130,16 +127,11 @@ public record ClusterJson(LocalNode node, LiveController controller) {
                 lastOperation);
     }
 
-    static Severity severity(ClusterStatus status, boolean isBlank) {
-        return isBlank ? Severity.CRITICAL : status.worst().severity();
-    }
-
     Monitored monitored(RegisteredCluster cluster, ClusterStatus status, @Nullable ReadinessJson readiness) {
         return new Monitored(
                 status.condition().text(),
                 status.worst().since(),
                 status.message(),
-                status.command(),
                 status.conditions().stream().map(ConditionJson::of).toList(),
                 status.proposal(),
                 readiness,

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.StoreStatus;
+import io.heliograph.daemon.health.HealthCollector;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
@@ -66,7 +67,7 @@ public final class EventsApi implements AutoCloseable {
     private final ReplicatedLog log;
     private final StateMachine machine;
     private final Delivery delivery;
-    private final NodesApi nodes;
+    private final HealthCollector health;
     private final Set<EventStream> streams = ConcurrentHashMap.newKeySet();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(runnable -> {
         Thread thread = new Thread(runnable, "events");
@@ -86,11 +87,11 @@ public final class EventsApi implements AutoCloseable {
     private Map<String, String> masters = Map.of();
     private Map<String, StoreStatus> stores = Map.of();
 
-    public EventsApi(LocalNode node, NodesApi nodes) {
+    public EventsApi(LocalNode node, HealthCollector health) {
         this.log = node.log();
         this.machine = node.machine();
         this.delivery = node.delivery();
-        this.nodes = nodes;
+        this.health = health;
     }
 
     public void addTo(Router router) {
@@ -118,7 +119,7 @@ public final class EventsApi implements AutoCloseable {
                 hasPrevious = true;
                 compareLater();
             }
-            String hello = "retry: 2000\n\n" + format(0, "hello", nodes.json());
+            String hello = "retry: 2000\n\n" + format(0, "hello", health.ownStatus());
             response.setStatus(200);
             response.getHeaders().put("Content-Type", "text/event-stream; charset=UTF-8");
             response.getHeaders().put("Cache-Control", "no-store");
@@ -227,7 +228,7 @@ public final class EventsApi implements AutoCloseable {
             current.put(status.name(), status);
             StoreStatus previous = stores.get(status.name());
             if (previous == null || !isSame(previous, status)) {
-                event(send, "store", NodesApi.store(status));
+                event(send, "store", health.store(status));
             }
             if (previous != null && previous.drifted() != status.drifted()) {
                 event(send, "drift", new DriftEvent(status.name(), status.drifted()));

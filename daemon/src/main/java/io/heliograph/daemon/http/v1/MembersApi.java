@@ -1,5 +1,6 @@
 package io.heliograph.daemon.http.v1;
 
+import io.heliograph.daemon.health.MemberStatus.Member;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -14,7 +15,6 @@ import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.CommitOutcome;
-import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.MemberChange;
 import io.heliograph.raft.MembershipStatus;
 import java.net.URI;
@@ -33,14 +33,6 @@ public record MembersApi(LocalNode node, WriteHandler writes) {
 
     @RequestSchema("updateMember")
     record ReplaceMember(HostPort raft, String http) {}
-
-    @ResponseSchema("Member")
-    record Member(String id, String raft, String http, boolean voting) {
-
-        static Member of(GroupMember member) {
-            return new Member(member.id(), member.raft(), member.http(), member.voting());
-        }
-    }
 
     @ResponseSchema("MembersChanged")
     record MembersChanged(String outcome, boolean changed, long index, List<Member> members) {}

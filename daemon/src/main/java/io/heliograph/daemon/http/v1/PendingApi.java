@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,12 @@ public final class PendingApi {
 
     record Backlog(Map<String, List<Head>> stores, List<String> truncated) {
         static final Backlog UNKNOWN = new Backlog(Map.of(), List.of());
+
+        /** The revision that the store holds, by head key. */
+        Map<String, Long> heldBy(String store) {
+            return stores.getOrDefault(store, List.of()).stream()
+                    .collect(Collectors.toMap(Head::head, Head::delivered, Math::max));
+        }
 
         /** Whether it lists all write sets that the store lacks. */
         boolean isComplete(String store) {

@@ -43,7 +43,7 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
 
     /** The blockers that {@code ignore} may name. A switchover never loses data. */
     private static final List<Blocker.Kind> IGNORABLE = Arrays.stream(Blocker.Kind.values())
-            .filter(kind -> kind.isIgnorable() && kind != Blocker.Kind.POSSIBLE_DATA_LOSS)
+            .filter(kind -> kind.isIgnorable() && !kind.isAboutLoss())
             .toList();
 
     private static final Duration PROMOTION_TIMEOUT = Duration.ofSeconds(12);

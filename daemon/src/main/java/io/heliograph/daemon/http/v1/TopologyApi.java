@@ -6,19 +6,20 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.admin.ReportedPromotion;
 import io.heliograph.daemon.admin.SettingsPatch;
+import io.heliograph.daemon.condition.Condition.Severity;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.control.Controller;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
-import io.heliograph.daemon.ha.model.Condition;
-import io.heliograph.daemon.ha.model.Condition.Severity;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.Candidates.Candidate;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
 import io.heliograph.daemon.ha.topology.Divergence;
+import io.heliograph.daemon.health.Badge;
+import io.heliograph.daemon.health.ClusterReport;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -26,7 +27,6 @@ import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
-import io.heliograph.daemon.http.v1.OverviewApi.Verdict;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.NotCommitted;
 import io.heliograph.daemon.http.write.WriteHandler;
@@ -80,9 +80,10 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
             HostPort master,
             boolean blank,
             Severity severity,
+            List<ProblemJson> problems,
             @JsonUnwrapped ClusterJson.Monitored monitored,
-            Verdict health,
-            Verdict failover,
+            Badge health,
+            Badge failover,
             @JsonInclude(Include.NON_NULL) @Nullable OperationJson lastOperation,
             List<Server> servers) {}
 
@@ -100,7 +101,7 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
             @Nullable String position,
             @Nullable String semiSync,
             @Nullable String errantTransactions,
-            Verdict health) {}
+            Badge health) {}
 
     record Probe(@JsonUnwrapped Finding finding, long ageMillis, long sinceMillis) {}
 
@@ -235,23 +236,24 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
                         probe.isReachable() ? probe.server().position().toString() : null,
                         semiSync(status),
                         Objects.toString(errant, null),
-                        health(server, cluster, probe, candidates, errant)));
+                        Badge.ofServer(server, cluster, probe, candidates, errant)));
             }
             return ApiResponse.ok(topology(cluster, servers));
         });
     }
 
     private Topology topology(RegisteredCluster cluster, List<Server> servers) {
-        Headline.Cluster shown = Headline.Cluster.of(cluster, node, controller);
-        ClusterStatus status = shown.status().orElse(ClusterStatus.INITIAL);
+        ClusterReport shown = ClusterReport.of(cluster, node.state(), controller);
+        ClusterStatus status = Objects.requireNonNullElse(shown.status(), ClusterStatus.INITIAL);
         return new Topology(
                 cluster.master().address(),
                 shown.isBlank(),
-                ClusterJson.severity(status, shown.isBlank()),
+                shown.severity(),
+                ProblemJson.listOf(shown),
                 new ClusterJson(node, controller)
                         .monitored(cluster, status, ReadinessJson.of(cluster, status.readiness())),
-                OverviewApi.health(shown),
-                OverviewApi.failover(shown),
+                shown.health(),
+                shown.failover(),
                 OperationJson.lastOf(cluster),
                 servers);
     }
@@ -264,47 +266,6 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
             return "waits for " + status.requiredAcks() + (status.requiredAcks() == 1 ? " ACK" : " ACKs");
         }
         return status.isSemiSyncReplica() && !status.sources().isEmpty() ? "sends ACKs" : "off";
-    }
-
-    private static Verdict health(
-            HostPort server,
-            RegisteredCluster cluster,
-            ProbeResult probe,
-            Candidates candidates,
-            @Nullable GtidSet errant) {
-        boolean isMaster = server.equals(cluster.master().address());
-        Condition condition = errant == null || errant.isEmpty()
-                ? candidates.get(server).map(Candidate::condition).orElse(Condition.NONE)
-                : Condition.ERRANT_TRANSACTIONS;
-        if (cluster.roles().isOutOfService(server) && !probe.writable()) {
-            return new Verdict(
-                    Severity.WARNING, cluster.roles().runningRebuild(server).isPresent() ? "rebuilding" : "incomplete");
-        } else if (!isMaster && cluster.isInMaintenance(server, System.currentTimeMillis()) && !probe.writable()) {
-            return new Verdict(null, probe.isReachable() ? "in maintenance" : "in maintenance, unreachable");
-        } else if (probe.isSecondAddress()) {
-            return new Verdict(null, "second address");
-        }
-        Severity fault = isMaster ? Severity.CRITICAL : Severity.WARNING;
-        return switch (probe.state()) {
-            case NOT_PROBED -> new Verdict(null, "not probed");
-            case UNREACHABLE, REFUSING -> new Verdict(fault, "unreachable");
-            case OUT_OF_SERVICE -> new Verdict(Severity.WARNING, "out of service");
-            case FAILED, OTHER_IDENTITY -> new Verdict(Severity.WARNING, "probe failed");
-            case REACHABLE -> {
-                if (isMaster) {
-                    yield !probe.writable()
-                            ? new Verdict(fault, "read-only")
-                            : probe.server().blockedWrites() == null
-                                    ? new Verdict(Severity.OK, "writable")
-                                    : new Verdict(fault, "writes blocked");
-                } else if (probe.writable()) {
-                    yield new Verdict(probe.source() == null ? Severity.CRITICAL : Severity.WARNING, "writable");
-                } else if (condition != Condition.NONE) {
-                    yield new Verdict(condition.severity(), condition.text());
-                }
-                yield probe.receiving() ? new Verdict(Severity.OK, "replicating") : new Verdict(fault, "not receiving");
-            }
-        };
     }
 
     private static @Nullable Integer lagSeconds(HostPort server, Map<String, Map<HostPort, ProbeResult>> byNode) {

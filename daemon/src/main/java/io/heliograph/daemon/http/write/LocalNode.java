@@ -1,9 +1,10 @@
 package io.heliograph.daemon.http.write;
 
+import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.config.NodeWarning;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.DeliveryCheck;
+import io.heliograph.daemon.health.HealthCollector;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.Router;
@@ -14,7 +15,6 @@ import io.heliograph.raft.RaftStatus;
 import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -32,7 +32,7 @@ public record LocalNode(
         Delivery delivery,
         DeliveryCheck deliveryCheck,
         BooleanSupplier caughtUp,
-        Supplier<List<NodeWarning>> warnings) {
+        Supplier<List<ActiveCondition>> warnings) {
 
     /** Timeout for a consistent read. */
     private static final Duration CONSISTENT_READ_TIMEOUT = Duration.ofSeconds(2);
@@ -114,11 +114,6 @@ public record LocalNode(
 
     public Age age() {
         RaftStatus status = log.status();
-        return new Age(status.hasQuorum(), asOf(status));
-    }
-
-    /** Time of the node's last contact with a majority; its state includes at least what was committed before. */
-    public static Instant asOf(RaftStatus status) {
-        return Instant.now().minus(status.lastContact()).truncatedTo(ChronoUnit.MILLIS);
+        return new Age(status.hasQuorum(), HealthCollector.asOf(status));
     }
 }

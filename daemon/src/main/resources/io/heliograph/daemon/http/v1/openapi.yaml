@@ -26,12 +26,12 @@ paths:
       x-role: read
       responses:
         "200":
-          description: Every member. One that does not respond within two seconds has only id, oldMasters, and reachable false.
+          description: Every member. One that does not respond within two seconds has only id, dataCentre, oldMasters, and reachable false.
           content:
             application/json:
               schema:
                 type: array
-                items: { oneOf: [{ $ref: "#/components/schemas/ReachableNode" }, { $ref: "#/components/schemas/UnreachableNode" }] }
+                items: { oneOf: [{ $ref: "#/components/schemas/Node" }, { $ref: "#/components/schemas/UnreachableNode" }] }
         default: { $ref: "#/components/responses/Problem" }
   /v1/status:
     get:
@@ -472,7 +472,7 @@ paths:
                 candidate: { description: "The replica to promote; the best one if absent.", $ref: "#/components/schemas/HostPort" }
                 expected: { description: "Respond with 409 unless this is the master, as it was in a dry run.", $ref: "#/components/schemas/HostPort" }
                 dryRun: { type: boolean, description: "Only runs the checks." }
-                ignore: { description: "Blockers to override.", type: array, items: { enum: [hook-veto, undeliverable, privileged-client, maintenance, suspected-errant-transactions, purged-transactions, older-version] } }
+                ignore: { description: "Blockers to override.", type: array, items: { enum: [hook-veto, undeliverable, privileged-client, maintenance, errant-transactions, purged-transactions, older-version] } }
                 allowUsers: { description: "Database users whose connections are no privileged-client blocker, because they do not write.", type: array, items: { type: string } }
                 reason: { type: string, maxLength: 1000 }
               additionalProperties: false
@@ -997,11 +997,10 @@ components:
         monitoring: { $ref: "#/components/schemas/Monitoring" }
         rebuilds: { $ref: "#/components/schemas/Rebuilds" }
         conditions: { $ref: "#/components/schemas/Conditions" }
-        condition: { type: string, description: "The first of the most severe conditions, or none; severity, since, message and command describe it." }
+        condition: { type: string, description: "The first of the most severe conditions, or none; severity, since and message describe it." }
         severity: { $ref: "#/components/schemas/Severity" }
         since: { type: string, format: date-time }
-        message: { type: string, description: "The symptom and the next step." }
-        command: { $ref: "#/components/schemas/Command" }
+        message: { type: string, description: "What has happened, in one line." }
         proposal: { $ref: "#/components/schemas/Proposal" }
         readiness: { $ref: "#/components/schemas/Readiness" }
         quorum: { $ref: "#/components/schemas/Quorum" }
@@ -1009,7 +1008,8 @@ components:
         entries: { type: array, items: { $ref: "#/components/schemas/Entry" } }
         delivered: { type: object, additionalProperties: { $ref: "#/components/schemas/StoreFlags" } }
         lastOperation: { description: "Only from GET /v1/clusters/{alias}.", $ref: "#/components/schemas/Operation" }
-      required: [alias, name, master, revision, blank, quorum, asOf, entries, delivered]
+        problems: { $ref: "#/components/schemas/HealthProblems" }
+      required: [alias, name, master, revision, blank, quorum, asOf, entries, delivered, problems]
       additionalProperties: false
     WaitingCluster:
       type: object
@@ -1042,15 +1042,47 @@ components:
       description: "critical: applications cannot write, or the master is unknown. warning: they can, but redundancy is reduced."
       enum: [ok, warning, critical]
     Command: { description: "A complete command that helps; empty if there is none.", type: string }
-    Statement:
+    Remedy:
       type: object
       properties:
-        severity: { $ref: "#/components/schemas/Severity" }
-        text: { type: string, description: One sentence. }
-        advice: { type: string, description: "The reason, and what to do; ends with the command if there is one." }
+        step: { description: "The safe next step, which never loses an acknowledged write. Only that of a blocker can be empty.", type: string }
         command: { $ref: "#/components/schemas/Command" }
-        runbook: { type: string, description: "The path of the runbook on any node, such as /docs/runbooks/dead-master.md; empty if all is well." }
-      required: [severity, text, advice, command, runbook]
+        lastResort: { $ref: "#/components/schemas/LastResort" }
+      required: [step, command, lastResort]
+      additionalProperties: false
+    LastResort:
+      description: For when the safe step is impossible, or too slow; null if there is none.
+      type: [object, "null"]
+      properties:
+        step: { type: string }
+        command: { $ref: "#/components/schemas/Command" }
+        cost: { description: "What it can lose, or put at risk.", type: string }
+      required: [step, command, cost]
+      additionalProperties: false
+    HealthProblems: { description: The worst first., type: array, items: { $ref: "#/components/schemas/HealthProblem" } }
+    HealthProblem:
+      type: object
+      properties:
+        name: { description: "The condition; see docs/runbooks/README.md.", type: string }
+        severity: { $ref: "#/components/schemas/Severity" }
+        subject: { description: "A cluster, a node, a store as NODE/STORE, or the group.", type: string }
+        title: { description: One sentence without a full stop., type: string }
+        server: { description: "The server that it is about; null for the master, or the whole subject.", type: [string, "null"] }
+        since: { description: Null unless the probes of a cluster have found it., type: [string, "null"], format: date-time }
+        facts: &facts { description: "What has happened, as sentences.", type: array, items: { type: string } }
+        impact: { description: What applications see., type: string }
+        remedy: { $ref: "#/components/schemas/Remedy" }
+        runbook: { description: "A path on any node, such as /docs/runbooks/dead-master.md.", type: string }
+        consequences:
+          description: Up to six of the conditions that end when this one does.
+          type: array
+          items:
+            type: object
+            properties: { name: { type: string }, subject: { type: string }, facts: *facts, lastResort: { $ref: "#/components/schemas/LastResort" } }
+            required: [name, subject, facts, lastResort]
+            additionalProperties: false
+        consequenceCount: { type: integer }
+      required: [name, severity, subject, title, server, since, facts, impact, remedy, runbook, consequences, consequenceCount]
       additionalProperties: false
     Blank: { type: boolean, description: "Whether the keys are empty, because the master is dead." }
     Proposal: { description: "The new master that the nodes agree on, until it is published.", type: [string, "null"] }
@@ -1148,30 +1180,30 @@ components:
           additionalProperties: false
       required: [alias, master, masterUnknown, ok, checks, servers, newServer]
       additionalProperties: false
-    Verdict:
+    Badge:
       type: object
       properties:
-        severity: &verdictSeverity { description: Null for a state that is neither good nor bad., enum: [ok, warning, critical, null] }
+        severity: &badgeSeverity { description: Null for a state that is neither good nor bad., enum: [ok, warning, critical, null] }
         state: { description: A few words for display., type: string }
       required: [severity, state]
       additionalProperties: false
     GroupStatus:
       type: object
       properties:
-        headline: { $ref: "#/components/schemas/Statement" }
-        others: { description: "A summary of the other problems.", type: string }
-        problems: { description: "Each one, the worst first.", type: array, items: { $ref: "#/components/schemas/Statement" } }
+        headline: { description: "The title of the worst problem, or a summary if all is well.", type: object, properties: { severity: { $ref: "#/components/schemas/Severity" }, text: { type: string } }, required: [severity, text], additionalProperties: false }
+        problems: { description: "Each one, the worst first.", type: array, items: { $ref: "#/components/schemas/HealthProblem" } }
         nodes:
           description: As in /v1/nodes.
           type: array
-          items: { oneOf: [{ $ref: "#/components/schemas/ReachableNode" }, { $ref: "#/components/schemas/UnreachableNode" }] }
+          items: { oneOf: [{ $ref: "#/components/schemas/Node" }, { $ref: "#/components/schemas/UnreachableNode" }] }
         pauses: { description: "The pauses and maintenance in effect, one line each.", type: array, items: { type: string } }
-      required: [headline, others, problems, pauses, nodes]
+        problemCount: { description: The number of problems before the limit., type: integer }
+      required: [headline, problems, pauses, nodes, problemCount]
       additionalProperties: false
     Overview:
       type: object
       properties:
-        status: { description: "As /v1/status?limit=0, from the same state as the rows.", $ref: "#/components/schemas/GroupStatus" }
+        status: { description: "As /v1/status?limit=5, from the same state as the rows.", $ref: "#/components/schemas/GroupStatus" }
         total: { description: Number of clusters that have a master., type: integer }
         matching: { description: "Number of those that match the query, before the limit.", type: integer }
         waitingCount: { description: "Number of declared clusters that match search, and wait for their first master.", type: integer }
@@ -1196,8 +1228,8 @@ components:
               replicas: { description: Number of monitored replicas; null for an unmonitored cluster., type: [integer, "null"] }
               replicating: { description: "Number of those that reported their lag to this node in the last ten seconds; null for PostgreSQL, and until it has probed all.", type: [integer, "null"] }
               lagSeconds: { description: The highest replication lag that this node knows., type: [integer, "null"] }
-              health: { $ref: "#/components/schemas/Verdict" }
-              failover: { description: Readiness for an automatic failover., $ref: "#/components/schemas/Verdict" }
+              health: { $ref: "#/components/schemas/Badge" }
+              failover: { description: Readiness for an automatic failover., $ref: "#/components/schemas/Badge" }
               delivery:
                 description: For each member, the state of its worst store, and of each. A member that does not respond has no stores.
                 type: array
@@ -1205,15 +1237,15 @@ components:
                   type: object
                   properties:
                     node: { type: string }
-                    severity: *verdictSeverity
-                    state: &deliveryState { enum: [current, pending, not applied, down, parked, fenced, blanked, store has drift, unknown] }
+                    severity: *badgeSeverity
+                    state: &deliveryState { enum: [current, pending, not applied, down, parked, fenced, blanked, not published, store has drift, unknown] }
                     stores:
                       type: array
                       items:
                         type: object
                         properties:
                           name: { type: string }
-                          severity: *verdictSeverity
+                          severity: *badgeSeverity
                           state: *deliveryState
                           staleMaster: { description: "The earlier master that the store still names, if the history tells.", type: [string, "null"] }
                           error: { type: string }
@@ -1229,14 +1261,13 @@ components:
       type: object
       properties:
         master: { $ref: "#/components/schemas/HostPort" }
-        health: { $ref: "#/components/schemas/Verdict" }
-        failover: { $ref: "#/components/schemas/Verdict" }
+        health: { $ref: "#/components/schemas/Badge" }
+        failover: { $ref: "#/components/schemas/Badge" }
         conditions: { $ref: "#/components/schemas/Conditions" }
-        condition: { type: string, description: "The first of the most severe conditions, or none; severity, since, message and command describe it." }
+        condition: { type: string, description: "The first of the most severe conditions, or none; severity, since and message describe it." }
         severity: { $ref: "#/components/schemas/Severity" }
         since: { type: string, format: date-time }
-        message: { type: string, description: "The symptom and the next step." }
-        command: { $ref: "#/components/schemas/Command" }
+        message: { type: string, description: "What has happened, in one line." }
         proposal: { $ref: "#/components/schemas/Proposal" }
         readiness: { $ref: "#/components/schemas/Readiness" }
         blank: { $ref: "#/components/schemas/Blank" }
@@ -1254,7 +1285,7 @@ components:
               blocker: { type: string, description: Why it cannot; empty if it can. }
               known: { type: boolean, description: "Whether it is recorded as a replica of the master, so that its promotion by another tool is accepted." }
               lagSeconds: { type: [integer, "null"] }
-              health: { $ref: "#/components/schemas/Verdict" }
+              health: { $ref: "#/components/schemas/Badge" }
               source: { description: The server that it replicates from., type: [string, "null"] }
               receiving: { description: Whether replication from its source is running., type: boolean }
               position: { description: "Its GTID set, or PostgreSQL's WAL position; null if no node reaches it.", type: [string, "null"] }
@@ -1264,7 +1295,8 @@ components:
               probes: { description: The last probe result of each node., type: object, additionalProperties: { $ref: "#/components/schemas/ProbeResult" } }
             required: [server, dataCentre, eligible, blocker, known, lagSeconds, health, source, receiving, position, version, semiSync, errantTransactions, probes]
             additionalProperties: false
-      required: [master, health, failover, conditions, condition, severity, since, message, command, proposal, blank, monitoring, rebuilds, readiness, servers]
+        problems: { $ref: "#/components/schemas/HealthProblems" }
+      required: [master, health, failover, conditions, condition, severity, since, message, proposal, blank, monitoring, rebuilds, readiness, servers, problems]
       additionalProperties: false
     Conditions:
       description: All that is wrong with a monitored cluster, causes before their consequences.
@@ -1276,9 +1308,8 @@ components:
           server: { description: "The server that it is about; null for the master, or the whole cluster.", type: [string, "null"] }
           severity: { $ref: "#/components/schemas/Severity" }
           since: { type: string, format: date-time }
-          message: { type: string, description: "The symptom and the next step." }
-          command: { $ref: "#/components/schemas/Command" }
-        required: [name, server, severity, since, message, command]
+          message: { type: string, description: "What has happened, in one line." }
+        required: [name, server, severity, since, message]
         additionalProperties: false
     Operation:
       description: The last switchover or failover, unless another master was published since.
@@ -1340,7 +1371,7 @@ components:
           description: One sentence each, for display.
           type: array
           minItems: 1
-          items: { type: object, properties: { severity: *verdictSeverity, text: { type: string } }, required: [severity, text], additionalProperties: false }
+          items: { type: object, properties: { severity: *badgeSeverity, text: { type: string } }, required: [severity, text], additionalProperties: false }
         readiness: { description: "Afterwards; absent for all clusters.", $ref: "#/components/schemas/Readiness" }
         lastOperation: { $ref: "#/components/schemas/Operation" }
       required: [outcome, effects]
@@ -1364,9 +1395,9 @@ components:
         cooldownBegan: { type: boolean }
         cooldownUntil: { $ref: "#/components/schemas/Deadline" }
         servers: { description: "Probed by this node after the abort; empty if it has no login.", type: array, items: { $ref: "#/components/schemas/DiscoveredServer" } }
-        nextStep: { type: string }
         lastOperation: { $ref: "#/components/schemas/Operation" }
-      required: [alias, aborted, master, blank, cooldownBegan, cooldownUntil, servers, nextStep]
+        problems: { $ref: "#/components/schemas/HealthProblems" }
+      required: [alias, aborted, master, blank, cooldownBegan, cooldownUntil, servers, problems]
       additionalProperties: false
     ReparentResult:
       type: object
@@ -1406,19 +1437,12 @@ components:
     Blocker:
       type: object
       properties:
-        name:
-          enum: [unmonitored, unsupported-database, missing-login, switchover-running, no-candidate, invalid-candidate, possible-data-loss,
-            master-reachable, master-unreachable, master-read-only, writes-blocked, unmet-prerequisite, privileged-client, no-promote, maintenance,
-            duplicate-server-id, unrelated-data, wrong-source, replication-stopped, replica-lagging, errant-transactions,
-            suspected-errant-transactions, unchecked, event-scheduler-off, replication-test-failed, purged-transactions, probe-failed, identity-changed,
-            replication-settings, missing-plugin, missing-privileges, unsupported-version, older-version, paused, cooldown, failover-limit, unprotected, hook-veto, asynchronous,
-            split-brain, undeliverable, no-quorum, waiting, other-data-centre, restarted,
-            out-of-service, server-in-use, no-donor, version-mismatch, missing-hook, missing-schemas, uncloneable-tables, unique-schemas]
+        name: { description: "See docs/reference/blockers.md.", type: string }
         server: { description: "The server that it is about; null for the cluster.", type: [string, "null"] }
         message: { type: string }
-        command: { $ref: "#/components/schemas/Command" }
         ignorable: { type: boolean, description: "Whether ignore (switchover) or force (failover) overrides it." }
-      required: [name, server, message, command, ignorable]
+        remedy: { $ref: "#/components/schemas/Remedy" }
+      required: [name, server, message, ignorable, remedy]
       additionalProperties: false
     ProbeResult:
       type: object
@@ -1580,11 +1604,11 @@ components:
           description: Time since the last drift check; null if there was none.
         lastError: { type: string }
         oldMasters:
-          description: Up to ten clusters for which it still names a master that was replaced over 5 s ago. Not in events.
+          description: Up to ten clusters for which it still names a master that was replaced over 5 s ago.
           type: array
           items: { $ref: "#/components/schemas/OldMaster" }
         unpublished:
-          description: Up to ten clusters that this kind of store cannot publish. Not in events.
+          description: Up to ten clusters that this kind of store cannot publish.
           type: array
           items:
             type: object
@@ -1594,7 +1618,8 @@ components:
               wasPublished: { description: Whether the store has had the cluster before., type: boolean }
             required: [cluster, reason, wasPublished]
             additionalProperties: false
-      required: [name, type, state, headRevision, deliveredRevision, pending, lagSeconds, drifted, verifiedSecondsAgo, lastError]
+        standbyFor: { description: "The store for which this node is the standby writer, as NODE/STORE.", type: [string, "null"] }
+      required: [name, type, state, headRevision, deliveredRevision, pending, lagSeconds, drifted, verifiedSecondsAgo, lastError, oldMasters, unpublished, standbyFor]
       additionalProperties: false
     Node:
       type: object
@@ -1617,26 +1642,12 @@ components:
         epoch: { type: integer }
         stateDigest: { type: string }
         delivering: { type: boolean }
-        mastersWithoutAddress: { description: Aliases of up to ten clusters., type: array, items: { type: string } }
-        warnings:
-          description: Problems with the certificates, the configuration or the callers of this node.
-          type: array
-          items:
-            type: object
-            properties:
-              condition: { enum: [restore-conflict, certificate-expired, certificate-expires, configuration-invalid, configuration-changed, dns-mismatch, notifications-failing, probes-late] }
-              reason: { type: string }
-              command: { type: string }
-            required: [condition, reason, command]
-            additionalProperties: false
         members: { type: array, items: { $ref: "#/components/schemas/Member" } }
         stores: { type: array, items: { $ref: "#/components/schemas/Store" } }
         reachable: { const: true }
-      required: [id, group, version, role, standing, standingNote, term, leader, hasQuorum, asOf, commitIndex, lastApplied, snapshotIndex, formatLevel, supportedFormatLevel, epoch, stateDigest, delivering, mastersWithoutAddress, warnings, members, stores]
+        dataCentre: { type: string }
+      required: [id, reachable, group, version, role, standing, standingNote, term, leader, hasQuorum, asOf, commitIndex, lastApplied, snapshotIndex, formatLevel, supportedFormatLevel, epoch, stateDigest, delivering, members, stores, dataCentre]
       additionalProperties: false
-    ReachableNode:
-      $ref: "#/components/schemas/Node"
-      required: [reachable]
     UnreachableNode:
       type: object
       properties:
@@ -1646,5 +1657,6 @@ components:
           description: Up to ten clusters whose master has changed since it last responded, unless a standby writer serves its stores.
           type: array
           items: { $ref: "#/components/schemas/OldMaster" }
-      required: [id, reachable, oldMasters]
+        dataCentre: { description: "The last one that it has reported, or else its id.", type: string }
+      required: [id, reachable, oldMasters, dataCentre]
       additionalProperties: false

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.ha.model.ClusterStatus;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.sim.SimServer;
 import io.heliograph.daemon.ha.sim.SimServers;
@@ -64,7 +64,7 @@ class ControllerTest {
     void when_a_pause_begins_and_expires_then_the_status_follows_at_once(String alias) {
         pause(alias, 60_450);
         assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
-        assertThat(status().command()).isEqualTo(("heliograph resume " + alias).strip());
+        assertThat(status().worst().remedy().command()).isEqualTo(("heliograph resume " + alias).strip());
 
         node.runFor(Duration.ofMillis(60_400));
         assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);

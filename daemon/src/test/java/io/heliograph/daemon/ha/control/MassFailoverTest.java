@@ -10,9 +10,9 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.sim.SimServer;
 import io.heliograph.daemon.ha.sim.SimServers;
@@ -220,7 +220,7 @@ class MassFailoverTest {
         assertThat(withDeadReplica)
                 .allMatch(alias -> node.status(alias).orElseThrow().has(Condition.DEAD_MASTER));
         assertThat(inMaintenance)
-                .allMatch(alias -> node.status(alias).orElseThrow().has(Condition.MASTER_IN_MAINTENANCE));
+                .allMatch(alias -> node.status(alias).orElseThrow().has(Condition.DEAD_MASTER));
     }
 
     @Test

@@ -9,10 +9,11 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
 import io.heliograph.command.Verdict;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.model.ClusterStatus;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ProbeResult.State;
@@ -220,7 +221,7 @@ class MonitorTest {
         reporting = 1;
         rounds(6);
         assertThat(master()).isEqualTo(DB1);
-        assertThat(conditions()).containsEntry("orders", "no-monitoring-quorum");
+        assertThat(conditions()).containsEntry("orders", "no-quorum");
         reporting = 3;
         node.setLeader(false);
         rounds(6);
@@ -256,7 +257,7 @@ class MonitorTest {
     void when_the_master_is_dead_then_the_advice_depends_on_automatic_failover() {
         killMaster();
         rounds(4);
-        assertThat(status().message()).contains("promote a replica");
+        assertThat(status().worst().remedy().lastResort().command()).startsWith("heliograph failover orders");
 
         SemiSync semiSync = new SemiSync(List.of(DB1, DB2, DB3), 1, 86_400_000);
         node.setPolicy("orders", FailoverPolicy.lossless(semiSync, List.of()));
@@ -282,13 +283,14 @@ class MonitorTest {
                 DB3, ProbeResult.reachable(false, DB1, true));
         rounds(6);
         ClusterStatus before = status();
-        assertThat(before.command()).contains("read_only");
+        assertThat(before.worst().remedy().command()).contains("read_only");
 
         reporting = 1;
         rounds(1);
 
         ClusterStatus after = status();
-        assertThat(after.command()).isEqualTo(before.command());
+        assertThat(after.worst().remedy().command())
+                .isEqualTo(before.worst().remedy().command());
         assertThat(after.message()).isEqualTo(before.message());
     }
 
@@ -314,7 +316,7 @@ class MonitorTest {
         rounds(19);
         assertThat(conditions()).isEmpty();
         rounds(3);
-        assertThat(conditions()).containsEntry("orders", "no-replica");
+        assertThat(conditions()).containsEntry("orders", "replication-stopped");
     }
 
     @Test
@@ -336,7 +338,7 @@ class MonitorTest {
         rounds(15);
         assertThat(conditions()).isEmpty();
         rounds(10);
-        assertThat(conditions()).containsEntry("orders", "no-monitoring-quorum");
+        assertThat(conditions()).containsEntry("orders", "no-quorum");
     }
 
     @Test
@@ -555,7 +557,7 @@ class MonitorTest {
         observed = Map.of(DB1, restarted("second run", 1, "0-1:1-2"), DB2, ProbeResult.reachable(false, DB1, false));
         rounds(4);
         assertThat(isBlank()).isTrue();
-        assertThat(conditions()).containsEntry("orders", "identity-changed");
+        assertThat(conditions()).containsEntry("orders", "data-changed");
         observed = Map.of(DB1, restarted("third run", 8, "0-1:1-9"), DB2, ProbeResult.reachable(false, DB1, false));
         rounds(4);
         assertThat(isBlank()).isFalse();
@@ -697,7 +699,7 @@ class MonitorTest {
         assertThat(node.cluster("orders").servers()).containsExactly(DB1, DB2, DB3);
         ClusterStatus status = status();
         assertThat(status.condition()).isEqualTo(Condition.MASTER_UNMONITORED);
-        assertThat(status.command()).doesNotContain("db4");
+        assertThat(status.worst().remedy().command()).doesNotContain("db4");
     }
 
     @Test
@@ -727,7 +729,7 @@ class MonitorTest {
             observed = new HashMap<>(observed);
             observed.put(DB3, ProbeResult.without(state, ""));
             rounds(4);
-            assertThat(status().message()).contains("heliograph cluster configure orders --remove-server db3:3306");
+            assertThat(status().worst().remedy()).isEqualTo(Advice.start(DB3));
         }
     }
 
@@ -760,7 +762,7 @@ class MonitorTest {
         node.jump(Duration.ofSeconds(1));
 
         assertThat(status()).isEqualTo(before);
-        assertThat(before.message()).doesNotContain("ALIAS", "SERVER");
+        assertThat(before.worst().toString()).doesNotContain("ALIAS", "SERVER");
     }
 
     @Test
@@ -820,9 +822,9 @@ class MonitorTest {
     }
 
     @Test
-    void when_a_server_with_errant_transactions_is_removed_as_advised_then_the_condition_ends() {
+    void when_a_server_with_errant_transactions_is_removed_then_the_condition_ends() {
         switchOverLeavingErrantTransactions();
-        assertThat(status().message()).startsWith("db1:3306 ").endsWith("--remove-server db1:3306");
+        assertThat(status().message()).startsWith("db1:3306 ");
 
         node.setServers("orders", List.of(DB2, DB3));
         observed = Map.of(DB2, observed.get(DB2), DB3, observed.get(DB3));
@@ -837,7 +839,7 @@ class MonitorTest {
         promote();
         rounds(6);
         assertThat(master()).isEqualTo(DB1);
-        assertThat(conditions()).containsEntry("orders", "switchover-running");
+        assertThat(conditions()).containsEntry("orders", "operation-running");
 
         node.apply(new Command.PromoteMaster(
                 reparent().id(),

@@ -3,10 +3,10 @@ package io.heliograph.daemon.ha.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.model.ActiveCondition;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.sim.SimServer;
@@ -118,7 +118,7 @@ class OverloadTest {
 
         runFor(Duration.ofSeconds(15));
 
-        assertThat(shown).containsExactly(Condition.NO_MONITORING_QUORUM);
+        assertThat(shown).containsExactly(Condition.NO_QUORUM);
     }
 
     @Test
@@ -127,7 +127,7 @@ class OverloadTest {
         probeOfReplica = server -> Outcome.failed(Outcome.State.REFUSED, "connection refused");
         runFor(Duration.ofSeconds(15));
         List<ActiveCondition> before = node.status("orders").orElseThrow().conditions();
-        assertThat(shown).contains(Condition.NO_REPLICA);
+        assertThat(shown).contains(Condition.REPLICATION_STOPPED);
 
         probeOfReplica = server -> null;
         runFor(Duration.ofMinutes(5));
@@ -159,7 +159,7 @@ class OverloadTest {
 
         runFor(Duration.ofSeconds(25));
 
-        assertThat(shown).contains(Condition.NO_REPLICA);
+        assertThat(shown).contains(Condition.REPLICATION_STOPPED);
         assertThat(isOverloaded()).isFalse();
     }
 }

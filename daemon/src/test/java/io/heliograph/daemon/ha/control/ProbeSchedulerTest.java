@@ -409,4 +409,32 @@ class ProbeSchedulerTest {
         runFor(10);
         assertThat(probeCounts).containsOnlyKeys("db1", "db3");
     }
+
+    /** At the usual rate, these clusters would take the CPU time from the failovers that still wait. */
+    @Tag("ha")
+    @Test
+    void when_a_thousand_clusters_have_lost_a_server_then_a_follower_spares_its_probes_for_two_minutes() {
+        node.setLeader(false);
+        for (int i = 0; i < 1_000; i++) {
+            List<HostPort> servers = List.of(new HostPort("many" + i, 3306), new HostPort("lost" + i, 3306));
+            servers.forEach(server -> answer(server.host(), server.equals(servers.get(0)), server.host(), "run"));
+            node.add("c" + i, Monitoring.Kind.MYSQL, servers);
+        }
+        runFor(5);
+
+        answers.replaceAll((host, answer) ->
+                host.startsWith("lost") ? CompletableFuture.failedFuture(new TimeoutException()) : answer);
+
+        assertThat(probesInTwelveSecondsAfter(60, "many1")).isEqualTo(2);
+        assertThat(probesInTwelveSecondsAfter(66, "many1")).isEqualTo(4);
+    }
+
+    private int probesInTwelveSecondsAfter(int seconds, String host) {
+        runFor(seconds);
+        report(); // compares the clusters
+        runFor(6);
+        probeCounts.clear();
+        runFor(12);
+        return probeCounts.get(host);
+    }
 }

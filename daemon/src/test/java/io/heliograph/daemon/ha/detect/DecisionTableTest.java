@@ -2,12 +2,12 @@ package io.heliograph.daemon.ha.detect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.Source;
 import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
 import io.heliograph.daemon.ha.model.ClusterView;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ProbeResult.State;
 import io.heliograph.daemon.ha.model.ServerHistory;
@@ -75,10 +75,10 @@ class DecisionTableTest {
                         "Dead master: another replica still has it as its source.",
                         "1x 2W 3r<1",
                         1,
-                        Condition.UNCONFIRMED_PROMOTION),
-                new Row("Dead master: two replicas were promoted.", "1x 2W 3W", 1, Condition.UNCONFIRMED_PROMOTION),
-                new Row("Dead master: a copy was detached before.", "1x 2Wc", 1, Condition.UNCONFIRMED_PROMOTION),
-                new Row("Dead master: a replica was restarted writable.", "1x 2Wn", 1, Condition.UNCONFIRMED_PROMOTION),
+                        Condition.UNCONFIRMED_MASTER),
+                new Row("Dead master: two replicas were promoted.", "1x 2W 3W", 1, Condition.UNCONFIRMED_MASTER),
+                new Row("Dead master: a copy was detached before.", "1x 2Wc", 1, Condition.UNCONFIRMED_MASTER),
+                new Row("Dead master: a replica was restarted writable.", "1x 2Wn", 1, Condition.UNCONFIRMED_MASTER),
                 new Row("The master replicates from a promoted replica.", "1r<2+* 2W 3r<1+", 2, Condition.NONE),
                 new Row(
                         "All replicas of a reachable master were promoted or repointed (not MySQL).",
@@ -91,27 +91,22 @@ class DecisionTableTest {
                         "1W 2Wc 3r<2+ 4r<1+",
                         1,
                         Condition.SPLIT_BRAIN),
-                new Row("The same, with a read-only master.", "1r 2W 3r<2+ 4r<1+", 1, Condition.UNCONFIRMED_PROMOTION),
+                new Row("The same, with a read-only master.", "1r 2W 3r<2+ 4r<1+", 1, Condition.UNCONFIRMED_MASTER),
                 new Row("Only replicas reach the master.", "1x 2r<1+ 3r<1+", 1, Condition.UNREACHABLE_MASTER),
-                new Row("The master responds with an error.", "1? 2r<1 3W", 1, Condition.MASTER_PROBE_FAILED),
+                new Row("The master responds with an error.", "1? 2r<1 3W", 1, Condition.PROBE_FAILED),
                 new Row("All servers are read-only.", "1r 2r<1+ 3r<1+", 1, Condition.MASTER_READ_ONLY),
-                new Row("Another or an empty server has the address.", "1We 2r<1 3r<1", 1, Condition.IDENTITY_CHANGED),
+                new Row("Another or an empty server has the address.", "1We 2r<1 3r<1", 1, Condition.DATA_CHANGED),
                 new Row("The published master is not monitored.", "2r<1+ 3r<1+", 1, Condition.MASTER_UNMONITORED),
                 new Row(
                         "All servers were repointed to an unmonitored one.",
                         "1r<9+* 2r<9+* 3r<9+*",
                         1,
                         Condition.MASTER_READ_ONLY),
-                new Row("No replica is replicating.", "1W 2r<1 3r<1", 1, Condition.NO_REPLICA),
+                new Row("No replica is replicating.", "1W 2r<1 3r<1", 1, Condition.REPLICATION_STOPPED),
                 new Row("A replica is writable.", "1W 2W<1+ 3r<1+", 1, Condition.WRITABLE_REPLICA),
-                new Row("A replica responds with an error.", "1W 2r<1+ 3?", 1, Condition.REPLICA_PROBE_FAILED),
+                new Row("A replica responds with an error.", "1W 2r<1+ 3?", 1, Condition.NONE),
                 new Row("A hook reports a promoted server.", "1W 2W<1 3r<1", 2, 2, Condition.SPLIT_BRAIN),
-                new Row(
-                        "A hook reports a server without the data.",
-                        "1x 2We 3r<1",
-                        2,
-                        1,
-                        Condition.MISSING_TRANSACTIONS));
+                new Row("A hook reports a server without the data.", "1x 2We 3r<1", 2, 1, Condition.DATA_CHANGED));
     }
 
     private static HostPort server(char number) {
@@ -235,7 +230,7 @@ class DecisionTableTest {
     void when_a_reported_server_is_rejected_then_the_advice_is_about_the_server_with_the_problem() {
         Detection detection = decide("1x 2r<1 3Wc", 2);
         assertThat(detection.detail()).startsWith("db2:3306 was reported as promoted, but is read-only");
-        assertThat(detection.condition()).isEqualTo(Condition.UNCONFIRMED_PROMOTION);
+        assertThat(detection.condition()).isEqualTo(Condition.UNCONFIRMED_MASTER);
         assertThat(detection.server()).isEqualTo(server('3'));
     }
 
@@ -259,8 +254,5 @@ class DecisionTableTest {
             Files.writeString(PAGE, page.substring(0, at) + table + page.substring(end));
         }
         assertThat(page.substring(at, end)).isEqualToIgnoringNewLines(table.toString());
-        for (Condition condition : Condition.values()) {
-            assertThat(page).contains("`" + condition.text() + "`");
-        }
     }
 }

@@ -9,10 +9,11 @@ import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.client.FakeDatabase;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.plan.Request;
@@ -275,7 +276,7 @@ class ReparentPlannerTest {
                         Kind.POSSIBLE_DATA_LOSS,
                         three.address(),
                         three.address() + " has transactions that " + two.address() + " lacks",
-                        "heliograph failover orders --candidate " + two.address() + " --force"));
+                        Advice.forceFailover("orders", two.address())));
     }
 
     @Test
@@ -294,7 +295,7 @@ class ReparentPlannerTest {
         assertThat(failover(null, false).blockers()).singleElement().satisfies(blocker -> {
             assertThat(blocker.kind()).isEqualTo(Kind.POSSIBLE_DATA_LOSS);
             assertThat(blocker.server()).isEqualTo(three.address());
-            assertThat(blocker.command()).endsWith("--candidate " + two.address() + " --force");
+            assertThat(blocker.remedy().lastResort().command()).endsWith("--candidate " + two.address() + " --force");
         });
         assertThat(kinds(failover(three, true))).isEmpty();
 
@@ -327,7 +328,7 @@ class ReparentPlannerTest {
         three.down();
         assertThat(kinds(failover(two, false))).contains(Kind.NO_PROMOTE);
         assertThat(kinds(failover(null, true))).contains(Kind.NO_CANDIDATE);
-        assertThat(kinds(failover(three, true))).containsExactly(Kind.PROBE_FAILED);
+        assertThat(kinds(failover(three, true))).containsExactly(Kind.DEAD_REPLICA);
 
         assertPromotes(failover(two, true), two);
     }

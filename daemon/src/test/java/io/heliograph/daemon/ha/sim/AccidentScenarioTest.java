@@ -2,7 +2,7 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.sim.SimServer.Backup;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -27,11 +27,11 @@ class AccidentScenarioTest extends OtherToolsScenario {
         tools.wipe(db(1));
         tools.restart(db(2));
         await(LONG);
-        assertThat(sim.status().condition()).isEqualTo(Condition.IDENTITY_CHANGED);
+        assertThat(sim.status().condition()).isEqualTo(Condition.DATA_CHANGED);
         db(2).kill();
         sim.nodes.forEach(SimNode::restart);
         await(LONG);
-        assertThat(sim.status().condition()).isIn(Condition.IDENTITY_CHANGED, Condition.MISSING_TRANSACTIONS);
+        assertThat(sim.status().condition()).isIn(Condition.DATA_CHANGED, Condition.DATA_CHANGED);
     }
 
     @Tag("quick")
@@ -580,7 +580,7 @@ class AccidentScenarioTest extends OtherToolsScenario {
         await(5);
         tools.wipe(db(2));
         await(5);
-        assertThat(sim.status().condition()).isEqualTo(Condition.STALE_WRITABLE_SERVER);
+        assertThat(sim.status().condition()).isEqualTo(Condition.SPLIT_BRAIN);
     }
 
     /** The hook call for an earlier promotion arrives late. */

@@ -3,7 +3,7 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Step;
-import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.condition.Condition;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;

@@ -2,8 +2,8 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.model.Blocker;
-import io.heliograph.daemon.ha.model.Condition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -317,7 +317,7 @@ class CandidateScenarioTest extends Scenario {
         assertThat(sim.operator.run("heliograph failover orders --force")).isFalse();
 
         assertThat(sim.operator.refusal)
-                .extracting(Blocker::command)
+                .extracting(each -> lastResortOf(each.remedy()))
                 .contains("heliograph failover orders --candidate db3:3306 --force");
     }
 }

@@ -2,7 +2,7 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.sim.SimServer.Backup;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -554,7 +554,7 @@ class DetectionScenarioTest extends OtherToolsScenario {
         loseMaster();
         tools.promote(db(2));
         expectPublished(db(1));
-        assertThat(sim.status().condition()).isIn(Condition.UNCONFIRMED_PROMOTION, Condition.STALE_WRITABLE_SERVER);
+        assertThat(sim.status().condition()).isIn(Condition.UNCONFIRMED_MASTER, Condition.SPLIT_BRAIN);
     }
 
     /**
@@ -664,7 +664,7 @@ class DetectionScenarioTest extends OtherToolsScenario {
         await(10);
         rebuild(db(2), db(1));
         assertThat(sim.status().condition())
-                .isEqualTo(version.equals(POSTGRESQL) ? Condition.MISSING_TRANSACTIONS : Condition.IDENTITY_CHANGED);
+                .isEqualTo(version.equals(POSTGRESQL) ? Condition.DATA_CHANGED : Condition.DATA_CHANGED);
         tools.acknowledge();
         await(LONG);
         assertThat(sim.status().condition()).isEqualTo(Condition.NONE);
@@ -684,7 +684,7 @@ class DetectionScenarioTest extends OtherToolsScenario {
         loseMaster();
         tools.restore(db(1), synced);
         await(5);
-        assertThat(sim.status().condition()).isEqualTo(Condition.MISSING_TRANSACTIONS);
+        assertThat(sim.status().condition()).isEqualTo(Condition.DATA_CHANGED);
     }
 
     @ParameterizedTest
@@ -697,6 +697,6 @@ class DetectionScenarioTest extends OtherToolsScenario {
         assertThat(sim.status().condition()).isEqualTo(Condition.NONE);
         tools.wipe(db(1));
         await(5);
-        assertThat(sim.status().condition()).isEqualTo(Condition.IDENTITY_CHANGED);
+        assertThat(sim.status().condition()).isEqualTo(Condition.DATA_CHANGED);
     }
 }

@@ -99,7 +99,7 @@ class DurabilityScenarioTest extends Scenario {
         expectNoWrites();
         heliograph("unsafe accept-data orders db2:3306");
         expectNoWrites();
-        assertThat(sim.status().command()).doesNotContain("read_only");
+        assertThat(safeCommand()).doesNotContain("read_only");
         assertThat(sim.operator.follow(sim.status())).isTrue();
         expectMaster(db2);
     }
@@ -160,10 +160,10 @@ class DurabilityScenarioTest extends Scenario {
         survivors.forEach(each -> each.restart(true));
 
         expectNoWrites();
-        assertThat(sim.status().command()).isEqualTo("heliograph resume orders");
+        assertThat(safeCommand()).isEqualTo("heliograph resume orders");
         expectNoWrites();
         assertThat(sim.status().message())
-                .contains("master has restarted, and may have lost acknowledged commits", "relay log");
+                .contains("db2:3306 has restarted, and may have lost acknowledged commits", "relay log");
         expectForcedFailoverWithUnknownLoss();
     }
 
@@ -182,7 +182,7 @@ class DurabilityScenarioTest extends Scenario {
         expectNoWrites();
         assertThat(sim.operator.dryRun("heliograph failover orders"))
                 .extracting(Blocker::kind)
-                .contains(Blocker.Kind.POSSIBLE_DATA_LOSS);
+                .contains(Blocker.Kind.COMMITTING_ALONE);
         expectForcedFailoverWithUnknownLoss();
     }
 
@@ -214,8 +214,9 @@ class DurabilityScenarioTest extends Scenario {
         sim.expect("a replica takes over", 20_000, () -> sim.master() != db2 && liveness.isServed());
         assertThat(sim.safety.lostWrites()).isZero();
         sim.expectAlways("the old master does not rejoin", 15_000, () -> db2.source() == null);
-        assertThat(sim.status().conditions()).anyMatch(each -> each.message()
-                .matches("db2:3306, the former master, lacks .* of its own.*heliograph rebuild orders db2:3306.*"));
+        assertThat(sim.status().conditions())
+                .anyMatch(each -> each.message().matches("db2:3306, the former master, lacks .* of its own.*")
+                        && each.remedy().command().equals("heliograph rebuild orders db2:3306"));
         assertThat(sim.operator.run("heliograph rejoin orders db2:3306")).isFalse();
 
         heliograph("rebuild orders db2:3306");

@@ -4,7 +4,7 @@ import io.heliograph.command.Command;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
-import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.sim.SimServer.Transaction;
 import io.heliograph.fsm.RegisteredCluster;
 import java.util.HashSet;
@@ -51,7 +51,7 @@ final class Erasures {
                 && replacedWithoutLoss.contains(server)
                 && server.source() == null
                 && server.missingOn(master).stream().noneMatch(server::hasPurged)
-                && sim.status().conditions().stream().noneMatch(each -> each.kind() == Condition.REBUILD_FAILED)
+                && sim.status().conditions().stream().noneMatch(each -> each.kind() == Condition.REBUILD_STALLED)
                 && sim.servers.all().stream()
                         .anyMatch(each -> each != master
                                 && each.replicatesFrom(master)

@@ -7,8 +7,8 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.model.Blocker;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.reparent.Attempt;
 import java.time.Duration;
@@ -688,7 +688,7 @@ class FailoverScenarioTest extends Scenario {
         sim.run(500);
         assertThat(sim.operator.run("heliograph failover orders --candidate db2:3306"))
                 .isFalse();
-        sim.operator.run(sim.operator.refusal.get(0).command());
+        sim.operator.followRefusal();
 
         expectMaster(db2);
         assertThat(sim.safety.lostWrites()).isZero();

@@ -3,9 +3,9 @@ package io.heliograph.daemon.ha.sim;
 import static io.heliograph.daemon.ha.sim.SimConnectionLimit.MAX;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.ha.model.ActiveCondition;
-import io.heliograph.daemon.ha.model.Condition;
-import io.heliograph.daemon.ha.model.Condition.Severity;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.condition.Condition.Severity;
 import org.junit.jupiter.api.Test;
 
 /** Applications use all connections of a server. */

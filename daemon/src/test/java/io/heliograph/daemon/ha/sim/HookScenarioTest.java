@@ -12,10 +12,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -46,9 +47,9 @@ class HookScenarioTest extends Scenario {
     }
 
     private void expectCommand(String command) {
-        sim.expect("the status shows " + command, 25_000, () -> sim.status()
-                .command()
-                .equals("heliograph " + command));
+        sim.expect("the status shows " + command, 25_000, () -> SimOperator.commandsOf(
+                        sim.status().worst().remedy())
+                .contains("heliograph " + command));
     }
 
     // ---- switchover
@@ -193,8 +194,7 @@ class HookScenarioTest extends Scenario {
             heliograph("failover orders");
         }
         expectCommand("failover orders --force");
-        sim.expectAlways(
-                "the command stays", 25_000, () -> sim.status().command().endsWith("--force"));
+        sim.expectAlways("the command stays", 25_000, () -> lastResort().endsWith("--force"));
         assertThat(sim.hooks.runs).hasSize(3);
         sim.effectListener = (node, effect) -> {};
 
@@ -211,7 +211,8 @@ class HookScenarioTest extends Scenario {
         db1.kill();
         expectCommand("failover orders --candidate db2:3306 --force");
         assertThat(sim.writable()).isEmpty();
-        assertThat(sim.status().message().contains("--skip-hooks runs no hook")).isEqualTo(behaviour == HANGS);
+        assertThat(sim.status().message().contains(TimelineText.FORCE_WAITS_FOR_HOOK))
+                .isEqualTo(behaviour == HANGS);
 
         runShownCommand();
 
@@ -301,7 +302,7 @@ class HookScenarioTest extends Scenario {
         sim.setup.hook(PRE_FAILOVER, SUCCEEDS);
 
         sim.expectAlways("db1 serves the applications", 25_000, liveness::isServed);
-        assertThat(sim.status().command()).isEqualTo("heliograph abort orders");
+        assertThat(safeCommand()).isEqualTo("heliograph abort orders");
         db1.kill();
         expectCommand("failover orders --candidate db2:3306 --force");
         assertThat(sim.status().message()).contains("the maximum data loss is 5 s");
@@ -489,9 +490,9 @@ class HookScenarioTest extends Scenario {
         expectRunning(hook);
         sim.run(3_000);
         List<String> before = runs();
-        String message = sim.status().message();
+        assertThat(lastResort()).endsWith("--skip-hooks");
 
-        heliograph(message.substring(message.indexOf("failover orders")));
+        runShownCommand();
 
         expectMaster(db2, 2_000);
         expectCompletion();
@@ -572,6 +573,6 @@ class HookScenarioTest extends Scenario {
         db1.kill();
         expectRunning(FENCE);
 
-        assertThat(sim.status().condition()).isEqualTo(Condition.FAILOVER_RUNNING);
+        assertThat(sim.status().condition()).isEqualTo(Condition.OPERATION_RUNNING);
     }
 }

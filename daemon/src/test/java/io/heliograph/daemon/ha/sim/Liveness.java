@@ -5,11 +5,13 @@ import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.fsm.RegisteredCluster;
@@ -47,7 +49,7 @@ import java.util.stream.Stream;
  *       other: readiness does not know that, and the status must say {@code writes-blocked} afterwards.
  *   <li>A failover may start despite <i>blocked</i> if the blocker says that a candidate can catch up from its
  *       intermediate master.
- *   <li>L2 accepts the condition {@code acks-at-startup}, and a readiness that is blocked by the cluster's own
+ *   <li>L2 accepts a replica that has started with ACKs on, and a readiness that is blocked by the cluster's own
  *       settings.
  * </ol>
  *
@@ -172,7 +174,7 @@ final class Liveness {
         if (!isReplacedInTime && !isBlockedByCutBetweenReplicas(old)) {
             sim.check(
                     (warns(ready, "cannot pass transactions on")
-                                    && sim.status().command().endsWith("--force"))
+                                    && sim.status().worst().remedy().lastResort() != null)
                             || (warns(ready, "once it has caught up")
                                     && sim.status()
                                             .message()
@@ -290,7 +292,7 @@ final class Liveness {
 
     /** A blocker can have ended a moment ago. The operator then waits, which counts as a command. */
     private boolean announcesFailover(ClusterStatus status) {
-        return status.has(Condition.FAILOVER_RUNNING)
+        return status.conditions().stream().anyMatch(each -> each.message().equals(ConditionText.reparentRunning(true)))
                 || (status.has(Condition.DEAD_MASTER)
                         && sim.cluster().policy().isAutomatic()
                         && status.readiness() instanceof Readiness.Ready);
@@ -515,7 +517,7 @@ final class Liveness {
 
     /** Some clusters have no replica that could be promoted. */
     private boolean isAcceptable(ClusterStatus status) {
-        return status.conditions().stream().allMatch(each -> each.kind() == Condition.ACKS_AT_STARTUP)
+        return status.conditions().stream().allMatch(each -> each.remedy().equals(Advice.REMOVE_ACKS_OPTION))
                 || (status.readiness() instanceof Readiness.Blocked blocked
                         && blocked.blockers().stream()
                                 .allMatch(each -> each.kind() == Blocker.Kind.NO_CANDIDATE

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.explain.Commands;
-import io.heliograph.daemon.ha.model.ActiveCondition;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.fsm.MasterChange;
 import java.util.stream.Stream;

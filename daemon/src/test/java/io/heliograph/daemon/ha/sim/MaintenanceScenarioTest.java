@@ -73,7 +73,7 @@ class MaintenanceScenarioTest extends Scenario {
                 .isTrue();
         assertThat(((Readiness.Blocked) sim.status().readiness()).blockers())
                 .anyMatch(blocker -> blocker.message().startsWith("stopping db3:3306 will block writes")
-                        && blocker.command().isEmpty());
+                        && blocker.remedy().command().isEmpty());
     }
 
     @ParameterizedTest
@@ -194,7 +194,7 @@ class MaintenanceScenarioTest extends Scenario {
         expectPhase(Reparent.Phase.DEMOTING);
         sim.operator.pause(db1, HOUR);
         expectNoPromotion(10_000);
-        assertThat(sim.status().command()).isEqualTo("heliograph maintenance db1:3306 --end");
+        assertThat(lastResort()).isEqualTo("heliograph maintenance db1:3306 --end");
 
         db1.restart(true);
         expectMaster(db1);

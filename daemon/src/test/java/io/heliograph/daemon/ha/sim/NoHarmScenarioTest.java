@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.control.Effect;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -143,7 +143,7 @@ class NoHarmScenarioTest extends Scenario {
 
         expectUnharmed(second);
         assertThat(sim.hooks.runs).hasSize(1);
-        assertThat(sim.status().command()).isEqualTo("heliograph unsafe release-failovers");
+        assertThat(lastResort()).isEqualTo("heliograph unsafe release-failovers");
         if (isReleased) {
             runShownCommand();
         }

@@ -120,7 +120,7 @@ class PlanScenarioTest extends Scenario {
         Blocker first =
                 sim.operator.dryRun("heliograph failover orders --force").get(0);
 
-        assertThat(first.kind()).isEqualTo(Blocker.Kind.IDENTITY_CHANGED);
-        assertThat(first.message()).endsWith("heliograph unsafe accept-data orders db4:3306");
+        assertThat(first.kind()).isEqualTo(Blocker.Kind.DATA_CHANGED);
+        assertThat(lastResortOf(first.remedy())).isEqualTo("heliograph unsafe accept-data orders db4:3306");
     }
 }

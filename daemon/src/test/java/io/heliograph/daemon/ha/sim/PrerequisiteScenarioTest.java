@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.model.Blocker;
-import io.heliograph.daemon.ha.model.Condition;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

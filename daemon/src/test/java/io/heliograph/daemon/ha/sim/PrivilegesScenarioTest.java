@@ -2,8 +2,8 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.model.Blocker;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
-import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.Arrays;
@@ -149,7 +149,7 @@ class ProductionScenarioTest extends Scenario {
         heliograph("switchover orders --candidate db3:3306");
 
         expectReportedOutageToBeMeasuredOne(circumstance);
-        assertThat(newConditions).containsOnlyKeys(new Shown(Condition.SWITCHOVER_RUNNING, null));
+        assertThat(newConditions).containsOnlyKeys(new Shown(Condition.OPERATION_RUNNING, null));
     }
 
     @Tag("ha")
@@ -172,7 +172,7 @@ class ProductionScenarioTest extends Scenario {
         assertThat(newConditions.keySet())
                 .as("%s", newConditions)
                 .extracting(Shown::kind)
-                .isSubsetOf(Condition.UNREACHABLE_MASTER, Condition.DEAD_MASTER, Condition.FAILOVER_RUNNING);
+                .isSubsetOf(Condition.UNREACHABLE_MASTER, Condition.DEAD_MASTER, Condition.OPERATION_RUNNING);
     }
 
     private void switchToDb3() {
@@ -323,7 +323,7 @@ class ProductionScenarioTest extends Scenario {
 
         assertThat(sim.status().conditions())
                 .anyMatch(each -> each.message().contains("is still waiting")
-                        && each.command().endsWith("--force"));
+                        && lastResortOf(each.remedy()).endsWith("--force"));
     }
 
     @Test
@@ -345,8 +345,8 @@ class ProductionScenarioTest extends Scenario {
         last.restart(true);
         last.setOutOfConnections(true);
 
-        sim.expectAlways("no alarm", 15_000, () -> !sim.status().has(Condition.REPLICA_PROBE_FAILED));
-        sim.expect("an alarm", 8_000, () -> sim.status().has(Condition.REPLICA_PROBE_FAILED));
+        sim.expectAlways("no alarm", 15_000, () -> !sim.status().has(Condition.PROBE_FAILED));
+        sim.expect("an alarm", 8_000, () -> sim.status().has(Condition.PROBE_FAILED));
     }
 
     @Test

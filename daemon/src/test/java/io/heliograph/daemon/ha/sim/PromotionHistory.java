@@ -1,7 +1,7 @@
 package io.heliograph.daemon.ha.sim;
 
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,11 +34,8 @@ final class PromotionHistory {
     private static final int MAX_MISSING = 20;
 
     /** The conditions that ask the operator which data to keep. */
-    private static final Set<Condition> NEEDS_OPERATOR = Set.of(
-            Condition.IDENTITY_CHANGED,
-            Condition.MISSING_TRANSACTIONS,
-            Condition.UNCONFIRMED_PROMOTION,
-            Condition.STALE_WRITABLE_SERVER);
+    private static final Set<Condition> NEEDS_OPERATOR =
+            Set.of(Condition.DATA_CHANGED, Condition.DATA_CHANGED, Condition.UNCONFIRMED_MASTER, Condition.SPLIT_BRAIN);
 
     private final SplittableRandom random;
     private final Simulation sim;

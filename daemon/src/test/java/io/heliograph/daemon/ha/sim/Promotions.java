@@ -1,6 +1,6 @@
 package io.heliograph.daemon.ha.sim;
 
-import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.sim.SimServer.Transaction;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
@@ -232,7 +232,7 @@ final class Promotions {
 
     private boolean isAccepted() {
         return sim.leader().status() != null
-                && sim.status().condition() != Condition.IDENTITY_CHANGED
-                && sim.status().condition() != Condition.MISSING_TRANSACTIONS;
+                && sim.status().condition() != Condition.DATA_CHANGED
+                && sim.status().condition() != Condition.DATA_CHANGED;
     }
 }

@@ -6,10 +6,11 @@ import io.heliograph.command.Command;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Rebuild.Phase;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.CopyResult;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
-import io.heliograph.daemon.ha.model.Condition;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -75,15 +76,6 @@ class RebuildScenarioTest extends Scenario {
         assertThat(sim.servers.all()).noneMatch(server -> server.hasMoreThan(sim.master()));
     }
 
-    private String messageOf(Condition kind) {
-        sim.expect("the status shows " + kind, 20_000, () -> sim.status().has(kind));
-        return sim.status().conditions().stream()
-                .filter(each -> each.kind() == kind)
-                .findFirst()
-                .orElseThrow()
-                .message();
-    }
-
     // ---- by command
 
     @ParameterizedTest
@@ -133,7 +125,7 @@ class RebuildScenarioTest extends Scenario {
         sim.run(5_000);
         last.setApplierBroken(false);
         assertThat(refusalOf("rebuild orders db3:3306")).containsExactly(Kind.SERVER_IN_USE);
-        assertThat(sim.operator.run(sim.operator.refusal.get(0).command())).isTrue();
+        assertThat(sim.operator.followRefusal()).isTrue();
 
         rebuild(last);
         sim.expectAlways("writes continue", 10_000, liveness::isServed);
@@ -227,7 +219,7 @@ class RebuildScenarioTest extends Scenario {
         expect(db2, Phase.COMPLETED);
         sim.run(3_000);
         assertThat(errant).hasSize(1).matches(unused -> sim.erasures.areSaved(errant));
-        assertThat(messageOf(Condition.REBUILD_FAILED)).contains("db3:3306");
+        assertThat(awaitText(Condition.REBUILD_STALLED, 20_000)).contains("db3:3306");
 
         heliograph("rebuild orders db3:3306 --discard-errant");
         expectErasure(last);
@@ -277,7 +269,7 @@ class RebuildScenarioTest extends Scenario {
         sim.operator.restore(backup);
         sim.run(3_000);
 
-        assertThat(messageOf(Condition.IDENTITY_CHANGED)).contains("unsafe accept-data orders db3:3306");
+        assertThat(awaitText(Condition.DATA_CHANGED, 20_000)).contains("unsafe accept-data orders db3:3306");
         heliograph("unsafe accept-data orders db3:3306");
         expectMaster(last);
     }
@@ -326,7 +318,8 @@ class RebuildScenarioTest extends Scenario {
         sim.expect("the copy ends", 1_000, () -> !sim.rebuilds.isCopying(db1));
         db1.restart(false);
 
-        assertThat(messageOf(Condition.REBUILD_FAILED)).contains("incomplete", "heliograph rebuild orders db1:3306");
+        assertThat(awaitText(Condition.REBUILD_STALLED, 20_000))
+                .contains("incomplete", "heliograph rebuild orders db1:3306");
         assertThat(refusalOf("rejoin orders db1:3306")).containsExactly(Kind.OUT_OF_SERVICE);
         rebuild(db1);
         expectHealth();
@@ -352,7 +345,7 @@ class RebuildScenarioTest extends Scenario {
         rebuild(last);
         expect(last, Phase.RESTARTING);
 
-        assertThat(messageOf(Condition.REBUILD_BLOCKED)).contains("db3:3306 is not running: start it");
+        assertThat(awaitText(Condition.REBUILD_STALLED, 20_000)).contains("db3:3306 is not running: start it");
         last.restart(false);
         expectHealth();
     }
@@ -434,8 +427,9 @@ class RebuildScenarioTest extends Scenario {
         db1.restart(true);
         sim.run(10_000);
 
-        assertThat(sim.status().conditions()).noneMatch(each -> each.message().contains("rebuild orders db3:3306"));
-        assertThat(sim.status().message()).contains("heliograph unsafe accept-data orders db3:3306");
+        assertThat(sim.status().conditions())
+                .noneMatch(each -> each.remedy().afterMessage().contains("rebuild orders db3:3306"));
+        assertThat(lastResort()).isEqualTo("heliograph unsafe accept-data orders db3:3306");
         heliograph("unsafe accept-data orders db3:3306");
         sim.run(2_000);
         runShownCommand();
@@ -465,7 +459,7 @@ class RebuildScenarioTest extends Scenario {
         last.setApplierBroken(true);
         sim.run(3_000);
 
-        assertThat(messageOf(Condition.ERRANT_TRANSACTIONS)).contains("heliograph rebuild orders db3:3306");
+        assertThat(awaitText(Condition.ERRANT_TRANSACTIONS, 20_000)).contains("heliograph rebuild orders db3:3306");
     }
 
     @ParameterizedTest
@@ -523,7 +517,7 @@ class RebuildScenarioTest extends Scenario {
         last.restart(true);
         sim.run(12_000);
 
-        assertThat(messageOf(Condition.ERRANT_TRANSACTIONS)).contains("db4:3306");
+        assertThat(awaitText(Condition.ERRANT_TRANSACTIONS, 20_000)).contains("db4:3306");
         assertThat(ready().candidates()).doesNotContain(last.address());
         List<SimServer.Transaction> errant = last.missingOn(db1);
         rebuild(last);
@@ -588,7 +582,7 @@ class RebuildScenarioTest extends Scenario {
         heal.run();
 
         sim.expectAlways("no rebuild", 30_000, () -> rebuildOf(db1) == null);
-        assertThat(messageOf(Condition.ERRANT_TRANSACTIONS)).contains("not rebuilt automatically");
+        assertThat(awaitText(Condition.ERRANT_TRANSACTIONS, 20_000)).contains("not rebuilt automatically");
     }
 
     @ParameterizedTest
@@ -621,7 +615,7 @@ class RebuildScenarioTest extends Scenario {
         sim.run(30_000);
 
         assertThat(sim.erasures.count()).isEqualTo(2);
-        assertThat(messageOf(Condition.REBUILD_FAILED)).contains("the donor is lost");
+        assertThat(awaitText(Condition.REBUILD_STALLED, 20_000)).contains("the donor is lost");
     }
 
     @ParameterizedTest
@@ -675,14 +669,14 @@ class RebuildScenarioTest extends Scenario {
         sim.expect("a promotion", 15_000, () -> sim.master() != db1);
         heliograph("abort orders");
         assertThat(stateOf(db1).mustRejoin()).isFalse();
-        messageOf(Condition.MASTER_READ_ONLY);
+        awaitText(Condition.MASTER_READ_ONLY, 20_000);
         sim.operator.follow(sim.status());
 
         heal.run();
 
-        assertThat(messageOf(Condition.ERRANT_TRANSACTIONS))
+        assertThat(awaitText(Condition.ERRANT_TRANSACTIONS, 20_000))
                 .contains("heliograph rebuild")
-                .doesNotContain("by itself");
+                .doesNotContain(Advice.AWAIT_AUTO_REBUILD.step());
         sim.expectAlways("no rebuild", 20_000, () -> rebuildOf(db1) == null);
     }
 

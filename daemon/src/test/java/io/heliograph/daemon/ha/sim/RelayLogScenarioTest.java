@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.model.Blocker;
 import java.util.List;
 import java.util.function.Consumer;
@@ -74,7 +75,9 @@ class RelayLogScenarioTest extends Scenario {
         unblockAppliers();
 
         expectNoFailover();
-        assertThat(blocker().message()).contains("relay log", "Bring the master back");
+        assertThat(blocker().message()).contains("relay log");
+        assertThat(blocker().remedy().withoutLastResort())
+                .isEqualTo(Advice.start(sim.master().address()));
         expectMasterToResume();
     }
 

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
-import io.heliograph.daemon.ha.model.ActiveCondition;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.model.Blocker;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.fsm.ReplicatedState;
 import java.util.List;
@@ -185,7 +185,7 @@ class ReportedDefectsTest extends Scenario {
         db2.reconnect();
         last.reconnect();
         sim.run(25_000);
-        assertThat(sim.status().condition()).isEqualTo(Condition.MASTER_PROBE_FAILED);
+        assertThat(sim.status().condition()).isEqualTo(Condition.PROBE_FAILED);
         db1.kill();
 
         expectNoPromotion(20_000);
@@ -483,7 +483,7 @@ class ReportedDefectsTest extends Scenario {
         db2.setApplierBlocked(true);
         db3.setApplierBlocked(true);
         failOverToStoppedReplica();
-        assertThat(conditionOf(db3).message()).contains("heliograph rebuild orders db3:3306");
+        assertThat(conditionOf(db3).remedy().command()).isEqualTo("heliograph rebuild orders db3:3306");
 
         db3.setApplierBlocked(false);
         last.kill();
@@ -492,10 +492,10 @@ class ReportedDefectsTest extends Scenario {
         expectMaster(db2);
         heliograph("resume orders");
         sim.run(30_000);
-        assertThat(conditionOf(db3).message()).contains("heliograph unsafe accept-data orders db3:3306");
+        assertThat(lastResortOf(conditionOf(db3).remedy())).isEqualTo("heliograph unsafe accept-data orders db3:3306");
         heliograph("unsafe accept-data orders db3:3306");
         sim.run(10_000);
-        assertThat(conditionOf(db3).command()).isEqualTo("heliograph rejoin orders db3:3306");
+        assertThat(conditionOf(db3).remedy().command()).isEqualTo("heliograph rejoin orders db3:3306");
 
         heliograph("rejoin orders db3:3306");
         sim.run(5_000);

@@ -3,10 +3,9 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
-import io.heliograph.daemon.ha.model.ActiveCondition;
-import io.heliograph.daemon.ha.model.Condition;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -26,8 +25,11 @@ class RestoreScenarioTest extends Scenario {
         sim.expectAlways("the keys stay empty", 60_000, this::isBlank);
         assertThat(sim.status().condition()).isEqualTo(Condition.UNCONFIRMED_MASTER);
         assertThat(sim.status().conditions())
-                .extracting(ActiveCondition::command)
-                .containsOnly(Commands.show("orders"));
+                .extracting(each -> each.remedy().command())
+                .isSubsetOf(
+                        "",
+                        Commands.show("orders"),
+                        Commands.publish("orders", sim.safety.current().address()));
     }
 
     private void expectKeysOf(SimServer server) {
@@ -82,7 +84,7 @@ class RestoreScenarioTest extends Scenario {
         assertThat(sim.status().conditions())
                 .filteredOn(each -> db2.address().equals(each.server()))
                 .singleElement()
-                .satisfies(each -> assertThat(each.message()).endsWith(Advice.PUBLISH_FIRST));
+                .satisfies(each -> assertThat(each.remedy()).isEqualTo(Advice.MASTER_FIRST));
 
         heliograph("publish orders db2:3306");
         expectKeysOf(db2);
@@ -110,7 +112,7 @@ class RestoreScenarioTest extends Scenario {
 
         new OtherTools(sim).restore(db1, new SimServer.Backup(List.of(), sim.servers.nextId(), 0, 1, 0));
 
-        sim.expect("the identity has changed", 15_000, () -> sim.status().has(Condition.IDENTITY_CHANGED));
+        sim.expect("the identity has changed", 15_000, () -> sim.status().has(Condition.DATA_CHANGED));
     }
 
     @ParameterizedTest
@@ -141,7 +143,8 @@ class RestoreScenarioTest extends Scenario {
         loseMasterAfterRestore(false);
         restartWritable();
         expectUnconfirmedMaster();
-        assertThat(sim.status().message()).endsWith("heliograph publish orders db1:3306");
+        assertThat(SimOperator.commandsOf(sim.status().worst().remedy()))
+                .contains("heliograph publish orders db1:3306");
 
         heliograph(command);
 

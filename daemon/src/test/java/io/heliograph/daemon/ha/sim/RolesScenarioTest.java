@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.model.Blocker;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
 import java.util.List;
@@ -294,7 +294,7 @@ class RolesScenarioTest extends Scenario {
         db1.kill();
 
         sim.expectAlways("db2 keeps its source", 20_000, () -> db2.source() == db1);
-        assertThat(sim.status().command()).endsWith("--force");
+        assertThat(lastResort()).endsWith("--force");
     }
 
     @ParameterizedTest

@@ -358,6 +358,10 @@ final class Safety {
     /** From now on, this server's writes count, and those that it lacks are lost. */
     private void adopt(SimServer next) {
         int before = acks.size();
+        sim.promises.onLoss(acks.stream()
+                .map(Ack::transaction)
+                .filter(each -> !next.has(each))
+                .toList());
         acks.removeIf(ack -> !next.has(ack.transaction()));
         lostWrites += before - acks.size();
         replaced.remove(next);

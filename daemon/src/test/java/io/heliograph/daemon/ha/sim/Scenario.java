@@ -4,9 +4,12 @@ import static io.heliograph.daemon.ha.sim.Liveness.FAILOVER_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
+import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -60,10 +63,32 @@ abstract class Scenario {
         sim.check(isAccepted, "refused: " + command + " " + sim.operator.refusal);
     }
 
+    /** The command of the worst condition's safe step; empty if it has none. */
+    String safeCommand() {
+        return sim.status().worst().remedy().command();
+    }
+
+    /** The command of the worst condition's last resort; empty if it has none. */
+    String lastResort() {
+        return lastResortOf(sim.status().worst().remedy());
+    }
+
+    static String lastResortOf(Remedy remedy) {
+        return remedy.lastResort() == null ? "" : remedy.lastResort().command();
+    }
+
+    /** Waits for a condition, and returns its message together with its advice. */
+    String awaitText(Condition kind, long millis) {
+        sim.expect("the status shows " + kind, millis, () -> sim.status().has(kind));
+        ActiveCondition shown = sim.status().conditions().stream()
+                .filter(each -> each.kind() == kind)
+                .findFirst()
+                .orElseThrow();
+        return shown.message() + shown.remedy().afterMessage();
+    }
+
     void runShownCommand() {
-        sim.check(
-                sim.status().conditions().stream().anyMatch(each -> sim.operator.run(each.command())),
-                "the command does not work: " + sim.status());
+        sim.check(sim.operator.follow(sim.status()), "the command does not work: " + sim.status());
     }
 
     void expectMaster(SimServer server) {

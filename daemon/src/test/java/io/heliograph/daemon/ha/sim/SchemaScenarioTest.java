@@ -6,9 +6,9 @@ import io.heliograph.command.MissingSchemas;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Rebuild.Phase;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.Tables;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
-import io.heliograph.daemon.ha.model.Condition;
 import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
@@ -62,15 +62,6 @@ class SchemaScenarioTest extends Scenario {
         sim.expectAlways("db1 keeps its data", 30_000, () -> !stateOf(db1).isIncomplete());
     }
 
-    private String messageOf(Condition kind) {
-        sim.expect("the status shows " + kind, 90_000, () -> sim.status().has(kind));
-        return sim.status().conditions().stream()
-                .filter(each -> each.kind() == kind)
-                .findFirst()
-                .orElseThrow()
-                .message();
-    }
-
     private MissingSchemas missingOn(SimServer server) {
         return sim.cluster().roles().of(server.address()).missingSchemas();
     }
@@ -84,7 +75,7 @@ class SchemaScenarioTest extends Scenario {
     private void restoreWithoutSchema(SimServer server) {
         sim.catalogs.unlogged(server).remove("shop");
         restart(server);
-        assertThat(messageOf(Condition.MISSING_SCHEMAS))
+        assertThat(awaitText(Condition.MISSING_SCHEMAS, 90_000))
                 .contains(server.address().toString(), "shop");
     }
 
@@ -206,7 +197,7 @@ class SchemaScenarioTest extends Scenario {
 
         sim.catalogs.unlogged(db2).add("billing");
         restart(last);
-        assertThat(messageOf(Condition.MISSING_SCHEMAS)).contains("billing");
+        assertThat(awaitText(Condition.MISSING_SCHEMAS, 90_000)).contains("billing");
     }
 
     @ParameterizedTest
@@ -249,7 +240,7 @@ class SchemaScenarioTest extends Scenario {
         sim.catalogs.unlogged(last).remove("shop");
         sim.run(10_000);
         last.startReplication();
-        assertThat(messageOf(Condition.MISSING_SCHEMAS)).contains("shop");
+        assertThat(awaitText(Condition.MISSING_SCHEMAS, 90_000)).contains("shop");
 
         sim.catalogs.unlogged(last).add("shop");
         sim.expect("the exclusion ends", 30_000, () -> !sim.status().has(Condition.MISSING_SCHEMAS));
@@ -262,7 +253,7 @@ class SchemaScenarioTest extends Scenario {
         heliograph("unsafe accept-data orders db3:3306");
         heliograph("rebuild orders db1:3306 --donor db3:3306");
         expectRebuild(db1, Phase.COMPLETED);
-        assertThat(messageOf(Condition.MISSING_SCHEMAS)).contains("db1:3306", "shop");
+        assertThat(awaitText(Condition.MISSING_SCHEMAS, 90_000)).contains("db1:3306", "shop");
     }
 
     @ParameterizedTest

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.RoleState.Protection;
 import io.heliograph.command.Step;
-import io.heliograph.daemon.ha.model.ActiveCondition;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.model.Blocker;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -63,7 +63,7 @@ class SemiSyncScenarioTest extends Scenario {
     }
 
     private void expectWarningOfSemiSync(boolean isShown) {
-        BooleanSupplier isAsExpected = () -> sim.status().has(Condition.SEMI_SYNC_LEFT_ON) == isShown;
+        BooleanSupplier isAsExpected = () -> sim.status().has(Condition.UNMET_PREREQUISITE) == isShown;
         sim.expect(isShown ? "the warning" : "the end of the warning", 10_000, isAsExpected);
         sim.expectAlways("it stays so", 15_000, isAsExpected);
     }
@@ -164,7 +164,7 @@ class SemiSyncScenarioTest extends Scenario {
         db1.write();
         sim.expect("commits are blocked", 30_000, () -> sim.status().has(Condition.WRITES_BLOCKED));
 
-        assertThat(conditions()).containsExactly(Condition.WRITES_BLOCKED, Condition.SEMI_SYNC_LEFT_ON);
+        assertThat(conditions()).containsExactly(Condition.WRITES_BLOCKED, Condition.UNMET_PREREQUISITE);
     }
 
     @Test
@@ -187,13 +187,13 @@ class SemiSyncScenarioTest extends Scenario {
         start(Setup.semiSync(MARIADB, 3));
         last.freeze();
         sim.run(12_000);
-        assertThat(blocker().message()).doesNotContain("the master back");
+        assertThat(blocker().remedy().step()).doesNotContain("db1");
 
         db1.kill();
         expectNoPromotion(10_000);
 
-        assertThat(sim.status().worst().message()).contains("Bring that replica or the master back");
-        assertThat(sim.status().worst().command()).endsWith("--force");
+        assertThat(sim.status().worst().remedy().step()).contains("db1:3306 first");
+        assertThat(lastResort()).endsWith("--force");
     }
 
     @Test
@@ -205,7 +205,7 @@ class SemiSyncScenarioTest extends Scenario {
 
         assertThat(conditions()).containsExactly(Condition.DEAD_REPLICA, Condition.FAILOVER_UNAVAILABLE);
         assertThat(sim.status().message()).startsWith("db1:3306, the former master, does not respond");
-        assertThat(sim.status().conditions().get(1).command()).isEqualTo("heliograph acknowledge orders");
+        assertThat(sim.status().conditions().get(1).remedy().command()).isEqualTo("heliograph acknowledge orders");
     }
 
     @Test
@@ -216,11 +216,11 @@ class SemiSyncScenarioTest extends Scenario {
                 .startsWith(Condition.DEAD_REPLICA, Condition.DEAD_REPLICA)
                 .contains(Condition.COMMITTING_ALONE);
         assertThat(sim.status().worst().severity()).isEqualTo(Condition.Severity.CRITICAL);
-        assertThat(sim.status().worst().message()).startsWith("no response from db2:3306, db3:3306; db1");
+        assertThat(sim.status().worst().message()).contains("db2:3306 does not respond", "db3:3306 does not respond");
     }
 
     @Test
-    void when_one_replica_is_stopped_and_one_errant_then_the_condition_of_the_master_begins_with_both() {
+    void when_one_replica_is_stopped_and_one_errant_then_the_condition_of_the_master_names_both() {
         start(Setup.semiSync(MARIADB, 3));
 
         db2.stopReplication();
@@ -229,12 +229,11 @@ class SemiSyncScenarioTest extends Scenario {
         sim.run(20_000);
 
         assertThat(sim.status().worst().message())
-                .startsWith("replication has stopped on db2:3306")
-                .contains("errant transactions on db3:3306; db1");
+                .contains("db2:3306 does not replicate", "db3:3306 has errant transactions");
     }
 
     @Test
-    void when_a_strict_master_waits_for_acks_then_its_condition_begins_with_the_faults_of_the_replicas() {
+    void when_a_strict_master_waits_for_acks_then_its_condition_names_the_faults_of_the_replicas() {
         start(Setup.semiSync(MARIADB, 3).strict());
 
         db2.kill();
@@ -242,7 +241,7 @@ class SemiSyncScenarioTest extends Scenario {
         sim.run(20_000);
 
         assertThat(sim.status().worst().kind()).isEqualTo(Condition.WRITES_BLOCKED);
-        assertThat(sim.status().worst().message()).startsWith("no response from db2:3306, db3:3306; db1");
+        assertThat(sim.status().worst().message()).contains("db2:3306 does not respond", "db3:3306 does not respond");
     }
 
     @Test
@@ -254,7 +253,8 @@ class SemiSyncScenarioTest extends Scenario {
         sim.run(3_000);
 
         assertThat(sim.operator.run("heliograph failover orders")).isFalse();
-        assertThat(sim.operator.refusal).anyMatch(blocker -> blocker.command().endsWith("--force"));
+        assertThat(sim.operator.refusal)
+                .anyMatch(blocker -> lastResortOf(blocker.remedy()).endsWith("--force"));
     }
 
     @Test
@@ -306,9 +306,9 @@ class SemiSyncScenarioTest extends Scenario {
         start(Setup.semiSync(MARIADB, 3));
         last.powerOff();
         sim.expectAlways("db3 is in the set", 15_000, () -> stateOf(last).isInSemiSyncSet());
-        assertThat(blocker().command()).isEqualTo("heliograph unsafe declare-stopped orders db3:3306");
+        assertThat(lastResortOf(blocker().remedy())).isEqualTo("heliograph unsafe declare-stopped orders db3:3306");
 
-        sim.operator.run(blocker().command());
+        sim.operator.takeLastResort(blocker().remedy());
 
         sim.expect("it is ready", 3_000, () -> sim.status().readiness() instanceof Readiness.Ready);
         db1.kill();
@@ -320,12 +320,12 @@ class SemiSyncScenarioTest extends Scenario {
         start(Setup.semiSync(MARIADB, 3));
         last.configureSemiSync(SimServers.DAY_MILLIS, true);
         last.restart(true);
-        sim.expect("a condition says so", 5_000, () -> sim.status().has(Condition.ACKS_AT_STARTUP));
+        sim.expect("a condition says so", 5_000, () -> sim.status().has(Condition.UNMET_PREREQUISITE));
 
         last.kill();
 
         sim.expectAlways("db3 is in the set", 10_000, () -> stateOf(last).isInSemiSyncSet());
-        assertThat(blocker().command()).endsWith("declare-stopped orders db3:3306");
+        assertThat(lastResortOf(blocker().remedy())).endsWith("declare-stopped orders db3:3306");
         last.configureSemiSync(SimServers.DAY_MILLIS, false);
         last.restart(true);
         sim.expect("the log knows", 5_000, () -> !stateOf(last).startsWithAcks());
@@ -381,7 +381,7 @@ class SemiSyncScenarioTest extends Scenario {
         sim.run(1_000);
         assertThat(((Readiness.Blocked) sim.status().readiness()).blockers())
                 .extracting(Blocker::kind)
-                .contains(Blocker.Kind.UNPROTECTED);
+                .contains(Blocker.Kind.COMMITTING_ALONE);
         db2.restart(false);
         expectProtectionBy(db2);
         assertThat(db1.waitsForAcks()).isTrue();
@@ -449,7 +449,7 @@ class SemiSyncScenarioTest extends Scenario {
         db1.kill();
 
         expectNoPromotion(20_000);
-        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.UNPROTECTED);
+        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.COMMITTING_ALONE);
         runShownCommand();
         expectFailover();
         assertThat(steps(Step.Type.DATA_LOSS)).contains("lacks at least");

@@ -6,18 +6,20 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Master;
 import io.heliograph.command.Placement;
 import io.heliograph.command.Rebuild;
+import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
 import io.heliograph.command.Verdict;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.control.Query;
-import io.heliograph.daemon.ha.model.ActiveCondition;
+import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.rebuild.RebuildCheck;
 import io.heliograph.daemon.ha.reparent.Preflight;
@@ -30,12 +32,14 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
@@ -51,13 +55,9 @@ final class SimOperator {
     private static final String DISCARD = " --discard-errant";
     private static final Pattern MYSQL = Pattern.compile("mysql -h (\\S+) -P (\\d+) -e '(.*)'");
 
-    /**
-     * The status does not offer these as its command, because the operator is to check the server's data first, or to
-     * accept a loss.
-     */
-    private static final Pattern IN_MESSAGE = Pattern.compile(
-            "heliograph unsafe accept-data orders \\S+|(?<=instead, run )heliograph failover orders .*--force"
-                    + "|(?<=accept an unknown loss with )mysql [^']*'[^']*'");
+    private static final Pattern READS =
+            Pattern.compile("^heliograph (cluster show|doctor|history) | -e '(show|select) ");
+    private static final Pattern START_ALL = Pattern.compile("Start (every replica that is|the servers that are) down");
 
     /** After a repair, the operator lets the status catch up, because the replicas of that server are affected, too. */
     private static final long REPAIR_MILLIS = 3_000;
@@ -178,6 +178,9 @@ final class SimOperator {
 
     private boolean rejoin(HostPort server) {
         refusal = RejoinCheck.blocker(sim.cluster(), read(), server).stream().toList();
+        if (refusal.isEmpty()) {
+            sim.safety.onStartedByOperator(sim.servers.get(server));
+        }
         return refusal.isEmpty()
                 && commit(new Command.Rejoin(ALIAS, server, sim.master().address()));
     }
@@ -241,45 +244,86 @@ final class SimOperator {
 
     // ---- command lines
 
-    /** Follows the first condition that has a command which is accepted, the worst first. */
-    boolean follow(ClusterStatus status) {
-        return Stream.concat(Stream.of(status.worst()), status.conditions().stream())
-                .distinct()
-                .anyMatch(this::follow);
+    /** The command of the safe step, and then that of the last resort, as far as there are any. */
+    static List<String> commandsOf(Remedy remedy) {
+        return Stream.of(
+                        remedy.command(),
+                        remedy.lastResort() == null ? "" : remedy.lastResort().command())
+                .filter(command -> !command.isEmpty())
+                .toList();
     }
 
     /**
-     * Runs the command of a condition, or else the one in its message. If that is refused, does what the refusal says.
+     * Runs the first command that is accepted: of the worst condition first, and its safe step before its last resort.
      */
-    private boolean follow(ActiveCondition condition) {
-        if (condition.kind() == Condition.UNCONFIRMED_MASTER) {
-            return confirmMaster();
-        }
-        Matcher inMessage = IN_MESSAGE.matcher(condition.message());
-        String command = condition.command().startsWith("heliograph cluster show") && inMessage.find()
-                ? inMessage.group()
-                : condition.command();
-        refusal = List.of();
-        if (run(command)) {
-            return true;
-        }
-        for (Blocker blocker : refusal) {
-            String next = blocker.message().endsWith("add --force") ? command + " --force" : blocker.command();
-            if (run(next)) {
-                return true;
-            }
-        }
-        return false;
+    boolean follow(ClusterStatus status) {
+        return worstFirst(status)
+                .anyMatch(each -> runSafeCommand(each.remedy())
+                        || (isUnconfirmedAfterRestore(each) ? confirmMaster() : takeLastResort(each.remedy())));
     }
 
-    /** Follows the runbook of {@code unconfirmed-master}: the server that was promoted last has the newest writes. */
+    /** Takes the first safe step that changes something. That can be the start of a server. */
+    boolean followSafely(ClusterStatus status, Consumer<SimServer> start) {
+        return worstFirst(status).map(ActiveCondition::remedy).anyMatch(remedy -> {
+            List<SimServer> down = sim.servers.all().stream()
+                    .filter(server -> !sim.leader().reaches(server))
+                    .filter(server -> remedy.step().matches("(Start|Repair the network to) " + server.address() + ".*")
+                            || START_ALL.matcher(remedy.step()).find())
+                    .toList();
+            if (down.isEmpty()) {
+                return runSafeCommand(remedy);
+            }
+            sim.promises.beforeSafeStep(remedy);
+            down.forEach(start);
+            return true;
+        });
+    }
+
+    private static Stream<ActiveCondition> worstFirst(ClusterStatus status) {
+        return status.conditions().stream().sorted(Comparator.comparing(ActiveCondition::impact));
+    }
+
+    private boolean runSafeCommand(Remedy remedy) {
+        return changesSomething(remedy.command()) && run(remedy.command(), () -> sim.promises.beforeSafeStep(remedy));
+    }
+
+    /** If the command is refused, does what the refusal says. */
+    boolean takeLastResort(Remedy remedy) {
+        Remedy.LastResort last = remedy.lastResort();
+        refusal = List.of();
+        return last != null && (run(last.command(), () -> sim.promises.beforeLastResort(last)) || followRefusal());
+    }
+
+    /** Runs the first command that the last refusal names, and that is accepted. */
+    boolean followRefusal() {
+        return refusal.stream().flatMap(blocker -> commandsOf(blocker.remedy()).stream()).toList().stream()
+                .anyMatch(this::run);
+    }
+
+    private static boolean isUnconfirmedAfterRestore(ActiveCondition condition) {
+        return condition.kind() == Condition.UNCONFIRMED_MASTER && condition.server() == null;
+    }
+
+    /** Compares the servers, as the safe step says: the one that was promoted last has the newest writes. */
     private boolean confirmMaster() {
         return run("heliograph publish " + ALIAS + " " + sim.safety.current().address());
     }
 
+    private static boolean changesSomething(String command) {
+        return !command.isEmpty() && !READS.matcher(command).find();
+    }
+
     /** Returns false if the command is refused, or only prints something. */
     boolean run(String command) {
+        return run(command, sim.promises::end);
+    }
+
+    private boolean run(String command, Runnable promise) {
+        promise.run();
         boolean isAccepted = dispatch(command);
+        if (!isAccepted) {
+            sim.promises.end();
+        }
         if (isAccepted
                 && !command.equals("heliograph acknowledge " + ALIAS)
                 && !command.startsWith("heliograph resume")
@@ -290,7 +334,7 @@ final class SimOperator {
     }
 
     private boolean dispatch(String command) {
-        if (command.isEmpty() || command.startsWith("heliograph cluster show") || sim.log.leader() == null) {
+        if (!changesSomething(command) || sim.log.leader() == null) {
             return false;
         }
         sim.trace("$ " + command);
@@ -344,7 +388,7 @@ final class SimOperator {
     private boolean acceptData(HostPort server) {
         ActiveCondition worst = sim.status().worst();
         // a promoted server is ahead of the published one, and the message asks only whether its data is complete
-        boolean isPromoted = worst.kind() == Condition.UNCONFIRMED_PROMOTION && Objects.equals(server, worst.server());
+        boolean isPromoted = worst.kind() == Condition.UNCONFIRMED_MASTER && Objects.equals(server, worst.server());
         boolean hasDiverged = !isPromoted
                 && sim.cluster().roles().of(server).isDiverged()
                 && sim.servers.get(server).differsFrom(sim.master());
@@ -428,6 +472,13 @@ final class SimOperator {
         if (statement.equals("stop replica; reset replica all; set global read_only = 0")) {
             server.changeSource(null);
             makeWritable(server);
+        } else if (statement.equals("kill " + server.lockHolder)) {
+            server.setGlobalLock(false);
+            return true;
+        } else if (statement.equals("start replica sql_thread")) {
+            sim.safety.onStartedByOperator(server);
+            server.startApplier();
+            return true;
         } else if (statement.equals("set global read_only = 0")) {
             makeWritable(server);
         } else if (statement.equals("set global read_only = 1")) {
@@ -477,7 +528,7 @@ final class SimOperator {
         SimServer master = sim.master();
         if (!master.isWritable() || !master.isRunning()) {
             return false;
-        } else if (sim.status().has(Condition.UNCONFIRMED_MASTER)) {
+        } else if (sim.status().conditions().stream().anyMatch(SimOperator::isUnconfirmedAfterRestore)) {
             return confirmMaster();
         }
         boolean hasRepaired = sim.log.state().pausedUntil() > wallMillis() && run("heliograph resume");
@@ -510,6 +561,7 @@ final class SimOperator {
 
     private void intervene(String action) {
         sim.trace("the operator " + action);
+        sim.promises.end();
         interventions++;
     }
 
@@ -528,7 +580,7 @@ final class SimOperator {
     private boolean isShownToBeEmpty(SimServer server) {
         return sim.status().conditions().stream()
                 .anyMatch(each -> server.address().equals(each.server())
-                        && each.message().contains("it has no transactions; fill it with"));
+                        && each.message().contains(ConditionText.NO_TRANSACTIONS));
     }
 
     /** A repair that the status does not ask for would hide a defect. */
@@ -573,7 +625,7 @@ final class SimOperator {
                                 .runningRebuild(server.address())
                                 .isEmpty(),
                         sim.rebuilds.copyMillis + 20_000)
-                && sim.status().has(Condition.REBUILD_BLOCKED)) {
+                && sim.status().has(Condition.REBUILD_STALLED)) {
             Reparent.Wait wait = sim.cluster()
                     .roles()
                     .runningRebuild(server.address())
@@ -653,7 +705,7 @@ final class SimOperator {
         }
         sim.safety.onStartedByOperator(server);
         String rejoin = "heliograph rejoin " + ALIAS + " " + server.address();
-        if (!run(rejoin) && refusal.stream().anyMatch(blocker -> run(blocker.command()))) {
+        if (!run(rejoin) && followRefusal()) {
             run(rejoin);
         }
         return true;

@@ -76,6 +76,7 @@ final class Simulation {
     final SimCatalogs catalogs = new SimCatalogs();
     final SimRebuilds rebuilds = new SimRebuilds(this);
     final Erasures erasures = new Erasures(this);
+    final Promises promises = new Promises(this);
     final SimOperator operator = new SimOperator(this);
     final List<SimNode> nodes = new ArrayList<>();
 
@@ -122,6 +123,7 @@ final class Simulation {
             rebuilds.tick();
             applications.tick();
             safety.tick();
+            promises.tick();
         });
     }
 
@@ -280,7 +282,9 @@ final class Simulation {
             trace(node + " logs: " + line.message());
         } else if (effect instanceof Effect.Show show && show.status() != null && node == log.leader()) {
             ClusterStatus status = show.status();
-            String summary = status.condition().text() + " [" + status.command() + "]";
+            promises.check(status);
+            String summary = status.condition().text() + " "
+                    + SimOperator.commandsOf(status.worst().remedy());
             if (!summary.equals(shown[node.index()])) {
                 shown[node.index()] = summary;
                 trace(node + " shows " + summary + " " + status.message());

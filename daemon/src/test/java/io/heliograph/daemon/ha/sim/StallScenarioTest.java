@@ -2,7 +2,7 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.condition.Condition;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -2,8 +2,8 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.ha.model.ActiveCondition;
-import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
@@ -25,7 +25,7 @@ class StatusScenarioTest extends Scenario {
         start(setup);
         db1.kill();
         sim.run(3_000);
-        assertThat(sim.status().command()).isEqualTo("heliograph failover orders");
+        assertThat(lastResort()).isEqualTo("heliograph failover orders");
 
         last.kill();
         sim.run(3_000);
@@ -42,7 +42,7 @@ class StatusScenarioTest extends Scenario {
         sim.network.cut(Network.host(sim.leader()), Network.host(db2));
         sim.run(12_000);
 
-        assertThat(sim.status().conditions()).isNotEmpty().noneMatch(each -> each.command()
+        assertThat(sim.status().conditions()).isNotEmpty().noneMatch(each -> lastResortOf(each.remedy())
                 .contains("failover"));
     }
 
@@ -93,8 +93,8 @@ class StatusScenarioTest extends Scenario {
         start(Setup.semiSync(MARIADB, 3));
         last.restore(db2.backUp().reinstalled(last.index()));
         sim.run(10_000);
-        assertThat(conditionOf(last).command()).doesNotContain("rejoin");
-        assertThat(conditionOf(last).message()).endsWith("unsafe accept-data orders " + last.address());
+        assertThat(conditionOf(last).remedy().command()).doesNotContain("rejoin");
+        assertThat(lastResortOf(conditionOf(last).remedy())).endsWith("unsafe accept-data orders " + last.address());
 
         heliograph("unsafe accept-data orders " + last.address());
         sim.run(2_000);
@@ -157,7 +157,7 @@ class StatusScenarioTest extends Scenario {
         sim.operator.run("heliograph unsafe accept-data orders " + db1.address());
         sim.run(3_000);
 
-        assertThat(sim.status().command()).startsWith("heliograph failover orders");
+        assertThat(lastResort()).startsWith("heliograph failover orders");
         assertThat(sim.operator.follow(sim.status())).isTrue();
         expectFailover();
         assertThat(sim.safety.lostWrites()).isZero();
@@ -174,8 +174,10 @@ class StatusScenarioTest extends Scenario {
         db1.kill();
         sim.run(8_000);
 
-        assertThat(sim.status().command()).doesNotContain("--force");
-        assertThat(sim.status().message()).containsPattern("wait.*To lose \\d+ transactions instead");
+        assertThat(safeCommand()).doesNotContain("--force");
+        assertThat(sim.status().worst().remedy().step()).startsWith("Wait");
+        assertThat(sim.status().message()).containsPattern("\\d+ transactions that the other replicas lack");
+        assertThat(lastResort()).endsWith("--force");
         last.setApplierBlocked(false);
         expectMaster(last);
     }
@@ -189,7 +191,7 @@ class StatusScenarioTest extends Scenario {
         db2.kill();
         sim.run(8_000);
 
-        assertThat(sim.status().command()).isEqualTo("heliograph maintenance " + last.address() + " --end");
+        assertThat(safeCommand()).isEqualTo("heliograph maintenance " + last.address() + " --end");
         runShownCommand();
         expectMaster(db1);
     }

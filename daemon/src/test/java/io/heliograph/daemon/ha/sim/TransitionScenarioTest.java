@@ -3,7 +3,7 @@ package io.heliograph.daemon.ha.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Reparent;
-import io.heliograph.daemon.ha.model.Condition;
+import io.heliograph.daemon.condition.Condition;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.Set;
@@ -40,7 +40,7 @@ class TransitionScenarioTest extends Scenario {
         expectCompletion();
         sim.run(1_500);
 
-        assertThat(shown).containsExactly(Condition.SWITCHOVER_RUNNING);
+        assertThat(shown).containsExactly(Condition.OPERATION_RUNNING);
         assertThat(sim.nodes).allMatch(node -> node.status().conditions().isEmpty());
     }
 
@@ -53,7 +53,7 @@ class TransitionScenarioTest extends Scenario {
         expectCompletion();
 
         assertThat(wasDelayed.getAsBoolean()).isTrue();
-        assertThat(shown).containsExactly(Condition.SWITCHOVER_RUNNING);
+        assertThat(shown).containsExactly(Condition.OPERATION_RUNNING);
     }
 
     @Test
@@ -106,7 +106,7 @@ class TransitionScenarioTest extends Scenario {
         sim.run(afterMillis);
         db1.kill();
         expectPhase(Reparent.Phase.DEMOTING);
-        assertThat(shown).isSubsetOf(Condition.UNREACHABLE_MASTER, Condition.DEAD_MASTER, Condition.FAILOVER_RUNNING);
+        assertThat(shown).isSubsetOf(Condition.UNREACHABLE_MASTER, Condition.DEAD_MASTER, Condition.OPERATION_RUNNING);
 
         expectFailover();
         expectCompletion();
@@ -114,7 +114,8 @@ class TransitionScenarioTest extends Scenario {
 
         assertThat(shown)
                 .contains(Condition.DEAD_REPLICA)
-                .doesNotContain(Condition.REPLICATION_STOPPED, Condition.NO_REPLICA, Condition.MASTER_READ_ONLY);
+                .doesNotContain(
+                        Condition.REPLICATION_STOPPED, Condition.REPLICATION_STOPPED, Condition.MASTER_READ_ONLY);
     }
 
     @Test

@@ -1,8 +1,9 @@
 package io.heliograph.daemon.ha.sim;
 
-import io.heliograph.daemon.ha.model.ActiveCondition;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.model.ClusterStatus;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Readiness;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,7 +14,7 @@ import java.util.Set;
 /**
  * Compares the leader's status with the true state of the servers. The status must show the dangers for which
  * {@link Safety} has an exemption, and offer only commands that would be accepted. It may be wrong for
- * {@link #STALE_MILLIS}, while a node cannot probe a running server, and while it says {@code no-monitoring-quorum}
+ * {@link #STALE_MILLIS}, while a node cannot probe a running server, and while it says {@code no-quorum}
  * because the nodes cannot query each other.
  */
 final class Warnings {
@@ -23,8 +24,7 @@ final class Warnings {
     /** The replicas of a stable cluster are probed every eight seconds, and a probe times out after two. */
     private static final long STALE_MILLIS = 12_000;
 
-    private static final Set<Condition> MINOR =
-            Set.of(Condition.REPLICA_LAGGING, Condition.FAILOVER_UNAVAILABLE, Condition.ACKS_AT_STARTUP);
+    private static final Set<Condition> MINOR = Set.of(Condition.REPLICA_LAGGING, Condition.FAILOVER_UNAVAILABLE);
 
     private final Simulation sim;
     private final Map<String, Long> wrongSince = new HashMap<>();
@@ -47,7 +47,7 @@ final class Warnings {
         return leader != null
                 && leader.isRunning()
                 && leader.status() != null
-                && !(leader.status().has(Condition.NO_MONITORING_QUORUM)
+                && !(leader.status().has(Condition.NO_QUORUM)
                         && sim.nodes.stream().anyMatch(node -> node.dropsInboundQueries || node.dropsOutboundQueries))
                 && sim.servers.all().stream().filter(SimServer::isRunning).allMatch(this::canBeProbed);
     }
@@ -60,10 +60,12 @@ final class Warnings {
     private List<String> errors(ClusterStatus status) {
         List<String> errors = new ArrayList<>();
         for (ActiveCondition condition : status.conditions()) {
-            sim.operator.dryRun(condition.command()).stream()
-                    .findFirst()
-                    .ifPresent(blocker -> errors.add(condition.kind().text() + " offers " + condition.command()
-                            + ", which is refused: " + blocker.kind().text()));
+            for (String command : SimOperator.commandsOf(condition.remedy())) {
+                sim.operator.dryRun(command).stream()
+                        .findFirst()
+                        .ifPresent(blocker -> errors.add(condition.kind().text() + " offers " + command
+                                + ", which is refused: " + blocker.kind().text()));
+            }
         }
         if (sim.cluster().isChangingMaster()) {
             return errors;
@@ -107,6 +109,8 @@ final class Warnings {
     /** Lag and settings do not count: they do not tell the operator that a server needs a repair. */
     static boolean hasCondition(ClusterStatus status, SimServer server) {
         return status.conditions().stream()
-                .anyMatch(each -> server.address().equals(each.server()) && !MINOR.contains(each.kind()));
+                .anyMatch(each -> server.address().equals(each.server())
+                        && !MINOR.contains(each.kind())
+                        && !each.remedy().equals(Advice.REMOVE_ACKS_OPTION));
     }
 }

@@ -6,17 +6,19 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
+import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.SemiSync;
+import io.heliograph.command.Step;
 import io.heliograph.command.Verdict;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
-import io.heliograph.daemon.ha.model.ActiveCondition;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
-import io.heliograph.daemon.ha.model.Condition;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
@@ -40,7 +42,8 @@ class ConditionsTest {
     private static final HostPort DB1 = HostPort.parse("db1:3306");
     private static final HostPort DB2 = HostPort.parse("db2:3306");
     private static final FailoverPolicy AUTOMATIC = FailoverPolicy.asynchronous(5_000, List.of());
-    private static final Blocker FIRST = new Blocker(Blocker.Kind.PAUSED, null, "first cause", "heliograph resume");
+    private static final Blocker FIRST =
+            new Blocker(Blocker.Kind.PAUSED, null, "first cause", Advice.endPause("orders"));
     private static final Readiness BLOCKED =
             new Readiness.Blocked(List.of(FIRST, new Blocker(Blocker.Kind.COOLDOWN, "second cause")));
     private static final Readiness READY = new Readiness.Ready(DB2, "", List.of(DB2), 0L, List.of());
@@ -86,31 +89,28 @@ class ConditionsTest {
     private static void assertShowsFirstBlocker(ClusterStatus status, Condition condition) {
         assertThat(status.condition()).isEqualTo(condition);
         assertThat(status.message()).endsWith(FIRST.message());
-        assertThat(status.command()).isEqualTo(FIRST.command());
+        // the failover of this asynchronous cluster can lose writes
+        Remedy remedy = status.worst().remedy();
+        assertThat(condition == Condition.DEAD_MASTER ? remedy.lastResort().command() : remedy.command())
+                .isEqualTo(FIRST.remedy().command());
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"DEAD_REPLICA", "REPLICATION_STOPPED", "NO_REPLICA"})
+    @EnumSource(names = {"DEAD_REPLICA", "REPLICATION_STOPPED"})
     void when_a_cluster_is_paused_and_in_cooldown_then_both_follow_their_cause(Condition condition) {
         ClusterStatus status = status(condition, AUTOMATIC, BLOCKED);
 
         assertThat(status.conditions())
                 .extracting(ActiveCondition::kind)
                 .containsExactly(condition, Condition.FAILOVER_UNAVAILABLE, Condition.FAILOVER_UNAVAILABLE);
-        assertThat(status.conditions().get(1).command()).isEqualTo(FIRST.command());
+        assertThat(status.conditions().get(1).remedy().command())
+                .isEqualTo(FIRST.remedy().command());
         assertThat(status(condition, AUTOMATIC, READY).conditions()).hasSize(1);
         assertThat(status(condition, FailoverPolicy.NONE, BLOCKED).conditions()).hasSize(1);
     }
 
     @ParameterizedTest
-    @EnumSource(
-            names = {
-                "SPLIT_BRAIN",
-                "ERRANT_TRANSACTIONS",
-                "MASTER_READ_ONLY",
-                "MASTER_IN_MAINTENANCE",
-                "NO_MONITORING_QUORUM"
-            })
+    @EnumSource(names = {"SPLIT_BRAIN", "ERRANT_TRANSACTIONS", "MASTER_READ_ONLY", "DEAD_MASTER", "NO_QUORUM"})
     void when_data_or_writes_are_at_risk_then_a_blocker_does_not_hide_that(Condition condition) {
         assertThat(status(condition, AUTOMATIC, BLOCKED).condition()).isEqualTo(condition);
     }
@@ -119,7 +119,11 @@ class ConditionsTest {
     void when_the_master_is_dead_then_the_readiness_says_what_happens() {
         assertShowsFirstBlocker(status(Condition.DEAD_MASTER, AUTOMATIC, BLOCKED), Condition.DEAD_MASTER);
         assertThat(status(Condition.DEAD_MASTER, AUTOMATIC, READY).message()).contains("failover to db2:3306");
-        assertThat(status(Condition.DEAD_MASTER, FailoverPolicy.NONE, BLOCKED).command())
+        assertThat(status(Condition.DEAD_MASTER, FailoverPolicy.NONE, BLOCKED)
+                        .worst()
+                        .remedy()
+                        .lastResort()
+                        .command())
                 .isEqualTo("heliograph failover orders");
     }
 
@@ -133,13 +137,13 @@ class ConditionsTest {
     @Test
     void when_a_reparent_waits_then_its_blocker_is_shown_and_a_failover_is_critical() {
         assertShowsFirstBlocker(running(Reparent.Kind.MANUAL_FAILOVER, FIRST, 0), Condition.DEAD_MASTER);
-        assertShowsFirstBlocker(running(Reparent.Kind.SWITCHOVER, FIRST, 0), Condition.SWITCHOVER_RUNNING);
+        assertShowsFirstBlocker(running(Reparent.Kind.SWITCHOVER, FIRST, 0), Condition.OPERATION_RUNNING);
     }
 
     @Test
     void when_a_failover_names_no_blocker_then_it_is_critical_only_after_fifteen_seconds() {
         assertThat(running(Reparent.Kind.AUTOMATIC_FAILOVER, null, 15).condition())
-                .isEqualTo(Condition.FAILOVER_RUNNING);
+                .isEqualTo(Condition.OPERATION_RUNNING);
         assertThat(running(Reparent.Kind.AUTOMATIC_FAILOVER, null, 16).condition())
                 .isEqualTo(Condition.DEAD_MASTER);
     }
@@ -152,29 +156,6 @@ class ConditionsTest {
                 .isEqualTo(cooldown.message());
     }
 
-    @ParameterizedTest
-    @EnumSource(names = {"DEAD_REPLICA", "ERRANT_TRANSACTIONS"})
-    void when_removing_a_server_would_be_refused_then_the_advice_has_the_missing_option(Condition condition) {
-        assertThat(adviceAboutDb2(condition, 2, false)).contains("--remove-server db2:3306 --server REPLACEMENT");
-
-        assertThat(adviceAboutDb2(condition, 3, false)).endsWith("--remove-server db2:3306");
-        assertThat(adviceAboutDb2(condition, 3, true)).endsWith("--remove-server db2:3306");
-    }
-
-    private static String adviceAboutDb2(Condition condition, int size, boolean isLossless) {
-        List<HostPort> servers = List.of(DB1, DB2, HostPort.parse("db3:3306"), HostPort.parse("db4:3306"))
-                .subList(0, size);
-        RegisteredCluster cluster = cluster(DB1, FailoverPolicy.NONE, null)
-                .withMonitoring(new Monitoring(Monitoring.Kind.MYSQL, servers, List.of()))
-                .withPolicy(
-                        isLossless
-                                ? FailoverPolicy.lossless(new SemiSync(servers, 1, 1), List.of())
-                                : FailoverPolicy.NONE);
-        return Diagnosis.of(cluster, new Detection(null, condition, "", DB2), VIEW, Diagnosis.NONE, 0)
-                .ofMaster()
-                .message();
-    }
-
     @Test
     void when_a_server_is_in_transition_then_its_errant_transactions_are_shown_only_with_a_recorded_verdict() {
         RegisteredCluster cluster = cluster(
@@ -182,7 +163,7 @@ class ConditionsTest {
                 AUTOMATIC,
                 Reparent.of(Reparent.Kind.SWITCHOVER, DB2, DB1, Reparent.Baseline.NONE, "")
                         .in(Reparent.Phase.REPOINTING));
-        ActiveCondition errant = new ActiveCondition(Condition.ERRANT_TRANSACTIONS, DB2, "", "");
+        ActiveCondition errant = new ActiveCondition(Condition.ERRANT_TRANSACTIONS, DB2, "", Remedy.NONE);
         Diagnosis diagnosis =
                 new Diagnosis(Detection.keep(Condition.NONE), DB1, null, List.of(errant), Set.of(DB1, DB2), false);
         RegisteredCluster diverged = cluster.withRoles(cluster.roles()
@@ -190,7 +171,7 @@ class ConditionsTest {
 
         assertThat(status(cluster, diagnosis, READY, 0).conditions())
                 .extracting(ActiveCondition::kind)
-                .containsExactly(Condition.SWITCHOVER_RUNNING);
+                .containsExactly(Condition.OPERATION_RUNNING);
         assertThat(status(diverged, diagnosis, READY, 0).condition()).isEqualTo(Condition.ERRANT_TRANSACTIONS);
     }
 
@@ -228,5 +209,20 @@ class ConditionsTest {
                 transitions.addTo(Diagnosis.of(idle, Condition.NONE), new Sample<>(view, now, now), List.of(report));
 
         assertThat(diagnosis.inTransition()).containsExactly(DB2);
+    }
+
+    @Test
+    void when_a_switchover_is_blocked_after_the_demotion_then_that_is_critical() {
+        RegisteredCluster cluster = cluster(
+                DB1,
+                AUTOMATIC,
+                Reparent.of(Reparent.Kind.SWITCHOVER, DB1, DB2, Reparent.Baseline.NONE, "")
+                        .with(List.of(new Step(1, Step.Type.WRITES_STOPPED, "")))
+                        .with(new Reparent.Progress(Set.of(), null, FIRST.toWait())));
+
+        assertThat(status(cluster, Diagnosis.running(cluster), BLOCKED, 0)
+                        .worst()
+                        .severity())
+                .isEqualTo(Condition.Severity.CRITICAL);
     }
 }

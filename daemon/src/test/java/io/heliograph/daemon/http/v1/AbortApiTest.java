@@ -113,7 +113,7 @@ class AbortApiTest {
         assertThat(server(aborted, replica).path("source").asText())
                 .isEqualTo(master.address().toString());
         assertThat(server(aborted, replica).path("applying").asBoolean()).isTrue();
-        assertThat(aborted.path("nextStep").asText()).endsWith("heliograph failover orders");
+        assertThat(aborted.at("/problems/0/severity").asText()).isEqualTo("critical");
 
         JsonNode again = abort();
         assertThat(List.of("aborted", "cooldownBegan"))
@@ -169,26 +169,6 @@ class AbortApiTest {
     }
 
     @Test
-    void when_the_keys_stay_empty_and_a_server_is_writable_then_the_next_step_publishes_it() {
-        begin(Kind.FORCED_FAILOVER);
-
-        assertThat(abort().path("nextStep").asText()).endsWith("heliograph publish orders " + master.address());
-    }
-
-    @Test
-    void when_the_published_candidate_is_left_read_only_then_the_next_step_makes_it_writable() {
-        master.down();
-        begin(Kind.MANUAL_FAILOVER);
-        publish(replica.address());
-
-        JsonNode aborted = abort();
-
-        assertThat(aborted.path("master").asText()).isEqualTo(replica.address().toString());
-        assertThat(aborted.path("nextStep").asText())
-                .contains("-P " + replica.address().port(), "reset replica all; set global read_only = 0");
-    }
-
-    @Test
     void when_a_switchover_is_aborted_then_the_response_follows_its_rollback() {
         begin(Kind.SWITCHOVER);
 
@@ -197,7 +177,6 @@ class AbortApiTest {
         advance(Phase.REPOINTING);
 
         assertThat(response.join().at("/lastOperation/phase").asText()).isEqualTo("repointing");
-        assertThat(response.join().path("nextStep").asText()).startsWith(master.address() + " accepts writes");
     }
 
     @Test

@@ -41,12 +41,8 @@ import org.junit.jupiter.api.Test;
  */
 class RecordSchemasTest {
 
-    /** The operations whose responses are still built as trees. */
-    private static final Set<String> WITHOUT_RECORDS = Set.of("getNode", "listNodes", "getStatus", "getOverview");
-
     /** The records among the handlers that are never JSON. Private ones need not be listed. */
-    private static final String NOT_JSON =
-            ".*\\.(\\w+Api|ClusterJson|ClusterRename|DryRuns|LocalNode|WaitOptions|OldMaster|Headline.*)";
+    private static final String NOT_JSON = ".*\\.(\\w+Api|ClusterJson|ClusterRename|DryRuns|LocalNode|WaitOptions)";
 
     private static final Map<Class<?>, String> SCALARS = Map.ofEntries(
             Map.entry(String.class, "string"),
@@ -100,13 +96,12 @@ class RecordSchemasTest {
                 .forEach(type -> mismatches.add(type.getName() + " has no schema"));
         for (OpenApi.Operation operation : OpenApi.OPERATIONS) {
             JsonNode definition = operation.definition();
-            if (!WITHOUT_RECORDS.contains(definition.path("operationId").asText())) {
-                Stream.concat(
-                                objectsIn(requestOf(definition)).map(schema -> new Use(schema, true)),
-                                objectsIn(responseOf(definition)).map(schema -> new Use(schema, false)))
-                        .filter(use -> !found.containsKey(use))
-                        .forEach(use -> mismatches.add(operation + " has no record for " + fieldsOf(use.schema)));
-            }
+
+            Stream.concat(
+                            objectsIn(requestOf(definition)).map(schema -> new Use(schema, true)),
+                            objectsIn(responseOf(definition)).map(schema -> new Use(schema, false)))
+                    .filter(use -> !found.containsKey(use))
+                    .forEach(use -> mismatches.add(operation + " has no record for " + fieldsOf(use.schema)));
         }
         assertThat(mismatches).isEmpty();
     }

@@ -2,11 +2,8 @@ package io.heliograph.daemon.http.v1;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.config.NodeWarning;
-import io.heliograph.daemon.ha.explain.Advice;
-import io.heliograph.daemon.ha.explain.Runbooks;
-import io.heliograph.daemon.ha.model.Condition;
-import io.heliograph.net.HostPort;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.ha.model.Blocker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,21 +22,15 @@ class RunbooksTest {
     private static final Path RULES = ROOT.resolve("deploy/prometheus/heliograph.rules.yml");
     private static final Pattern NAMED_BY_ALERT = Pattern.compile("runbook_url: .*/docs/runbooks/([a-z-]+)\\.md");
 
-    /** These summarize conditions of clusters, and link to the runbook of the condition. */
-    private static final EnumSet<Headline.Kind> SUMMARIES = EnumSet.of(
-            Headline.Kind.NO_MASTER, Headline.Kind.ONLY_COPY, Headline.Kind.FULL_MASTER, Headline.Kind.CONDITION);
-
     private static Set<String> names() throws IOException {
         Set<String> names = new TreeSet<>();
         EnumSet.complementOf(EnumSet.of(Condition.NONE)).forEach(condition -> names.add(condition.text()));
-        EnumSet.complementOf(SUMMARIES).forEach(kind -> names.add(kind.text()));
-        Stream.of(NodeWarning.Kind.values()).forEach(kind -> names.add(kind.text()));
         NAMED_BY_ALERT.matcher(Files.readString(RULES)).results().forEach(match -> names.add(match.group(1)));
         return names;
     }
 
     private static String runbook(String name) throws IOException {
-        return Files.readString(Path.of(ROOT + Runbooks.path(name)));
+        return Files.readString(ROOT.resolve("docs/runbooks/" + name + ".md"));
     }
 
     @Test
@@ -62,13 +53,19 @@ class RunbooksTest {
     }
 
     @Test
-    void when_a_condition_has_a_usual_command_then_its_runbook_has_the_same() throws IOException {
-        for (Condition condition : EnumSet.complementOf(EnumSet.of(Condition.NONE))) {
-            // a runbook gives SQL without the client's command line
-            String command = Advice.command(condition, "orders", HostPort.parse("db2:3306"))
-                    .replaceFirst("mysql .* -e '(.*)'", "$1");
-            assertThat(runbook(condition.text())).contains(command);
-        }
+    void when_the_blockers_are_listed_then_each_is_documented_and_links_to_the_condition_of_its_name()
+            throws IOException {
+        Set<String> conditions = names();
+        assertThat(Files.readAllLines(ROOT.resolve("docs/reference/blockers.md")))
+                .filteredOn(line -> line.matches("\\| \\[?`.*"))
+                .extracting(line -> line.split(" ", 3)[1])
+                .containsExactlyInAnyOrderElementsOf(Stream.of(Blocker.Kind.values())
+                        .map(Blocker.Kind::text)
+                        .distinct()
+                        .map(name -> conditions.contains(name)
+                                ? "[`%s`](../runbooks/%<s.md)".formatted(name)
+                                : "`" + name + "`")
+                        .toList());
     }
 
     @Test

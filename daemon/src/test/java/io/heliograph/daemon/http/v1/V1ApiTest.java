@@ -64,9 +64,8 @@ class V1ApiTest {
     @Test
     void when_a_cluster_is_added_then_it_is_committed_and_shown() {
         String shown =
-                "{\"alias\":\"orders\",\"name\":\"db1:3306\",\"master\":\"db1:3306\",\"revision\":FIRST,\"blank\":false,"
-                        + AGE
-                        + ",\"entries\":" + ENTRIES + ",\"delivered\":{\"dc1\":{\"internal\":false}}}";
+                "{\"alias\":\"orders\",\"name\":\"db1:3306\",\"master\":\"db1:3306\",\"revision\":FIRST,\"blank\":false,\"problems\":[],"
+                        + AGE + ",\"entries\":" + ENTRIES + ",\"delivered\":{\"dc1\":{\"internal\":false}}}";
 
         expect(
                 register(),
@@ -85,7 +84,7 @@ class V1ApiTest {
     @Test
     void when_a_node_has_not_caught_up_then_its_headline_does_not_count_masters() {
         register();
-        assertThat(headline()).isEqualTo("dc1 is starting");
+        assertThat(headline()).isEqualTo("dc1 is out of service");
         node.delivery.open();
         await().atMost(SOON).until(() -> headline().equals("All is well: 1 data centre has 1 master; 1 not monitored"));
         node.caughtUp = false;
@@ -373,6 +372,8 @@ class V1ApiTest {
                 .toIterable()
                 .containsExactly(
                         "id",
+                        "reachable",
+                        "dataCentre",
                         "group",
                         "version",
                         "role",
@@ -390,8 +391,6 @@ class V1ApiTest {
                         "epoch",
                         "stateDigest",
                         "delivering",
-                        "mastersWithoutAddress",
-                        "warnings",
                         "members",
                         "stores");
         assertThat(shown.path("role").asText()).isEqualTo("leader");
@@ -400,9 +399,11 @@ class V1ApiTest {
         assertThat(shown.path("stateDigest").asText())
                 .isEqualTo(node.state.machine().digest());
         assertThat(shown.path("stores").toString())
-                .matches("\\[\\{\"name\":\"internal\",\"type\":\"fake\",\"state\":\"up\",\"headRevision\":" + FIRST
-                        + ",\"deliveredRevision\":0,\"pending\":1,\"lagSeconds\":[0-9.E-]+,\"drifted\":0,\"verifiedSecondsAgo\":null,\"lastError\":\"\""
-                        + ",\"oldMasters\":\\[],\"unpublished\":\\[]}]");
+                .matches(
+                        "\\[\\{\"name\":\"internal\",\"type\":\"fake\",\"standbyFor\":null,\"state\":\"up\",\"headRevision\":"
+                                + FIRST
+                                + ",\"deliveredRevision\":0,\"pending\":1,\"lagSeconds\":[0-9.E-]+,\"drifted\":0,\"verifiedSecondsAgo\":null,\"lastError\":\"\""
+                                + ",\"oldMasters\":\\[],\"unpublished\":\\[]}]");
         node.log.loseLeader();
         assertThat(client.get("/v1/node").json().path("leader").isNull()).isTrue();
     }

@@ -1,0 +1,150 @@
+package io.heliograph.daemon.health;
+
+import io.heliograph.command.Master;
+import io.heliograph.command.Remedy;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.condition.Condition.Severity;
+import io.heliograph.daemon.condition.Impact;
+import io.heliograph.daemon.ha.explain.Advice;
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.runtime.LiveController;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
+import io.heliograph.net.HostPort;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Judges one cluster, as this node sees it.
+ *
+ * @param dataCentres of the servers for which the operator has declared one
+ * @param isBlank whether its keys are empty
+ * @param isAutomatic whether automatic failover is on, even if paused
+ * @param status null if it is not monitored
+ */
+public record ClusterReport(
+        String alias,
+        Master master,
+        Map<HostPort, String> dataCentres,
+        boolean isBlank,
+        boolean isAutomatic,
+        @Nullable ClusterStatus status) {
+
+    private static final String BLANK = "its keys are empty until a master is published";
+
+    public static ClusterReport of(RegisteredCluster cluster, ReplicatedState state, LiveController controller) {
+        return new ClusterReport(
+                cluster.alias(),
+                cluster.master(),
+                cluster.monitoring().map(each -> each.placement().dataCentres()).orElse(Map.of()),
+                state.isBlank(cluster),
+                cluster.policy().isAutomatic(),
+                controller.status(cluster.alias()).orElse(null));
+    }
+
+    /** The worst first. A warning that follows from the fault of a server is a consequence of that fault. */
+    public List<Problem> problems() {
+        List<Problem> remaining = conditions().stream()
+                .map(each -> new Problem(Subject.cluster(alias), each))
+                .collect(Collectors.toCollection(ArrayList::new));
+        List<Problem> problems = new ArrayList<>();
+        while (!remaining.isEmpty()) {
+            Problem next = remaining.remove(0); // the status lists causes first
+            HostPort server = next.condition().server();
+            problems.add(next.absorb(
+                    remaining,
+                    each -> server != null
+                            && server.equals(each.condition().cause())
+                            && each.condition().impact() == Impact.NO_FAILOVER));
+        }
+        problems.sort(Problem.WORST_FIRST);
+        return problems;
+    }
+
+    /** Those of the controller, and those that the replicated state shows. */
+    private List<ActiveCondition> conditions() {
+        List<ActiveCondition> all = new ArrayList<>(status == null ? List.of() : status.conditions());
+        all.removeIf(each -> each.severity() == Severity.OK);
+        if (isBlank && all.stream().noneMatch(each -> each.severity() == Severity.CRITICAL)) {
+            all.add(ActiveCondition.of(
+                    Condition.DEAD_MASTER,
+                    BLANK,
+                    all.stream()
+                            .min(Comparator.comparing(ActiveCondition::impact))
+                            .map(ActiveCondition::remedy)
+                            .orElse(Advice.start(master.address()))));
+        } else if (all.isEmpty() && isAutomatic && !(readiness() instanceof Readiness.Ready)) {
+            // a blocker is a condition, but this node may have no assessment
+            all.add(ActiveCondition.of(
+                    Condition.FAILOVER_UNAVAILABLE,
+                    "this node cannot confirm that its automatic failover is ready",
+                    Remedy.of("If that lasts, check this node's login to the servers.", Commands.doctor(alias))));
+        }
+        if (master.ipv4().isEmpty() && master.ipv6().isEmpty()) {
+            String host = master.address().host();
+            all.add(ActiveCondition.of(
+                            Condition.DNS_FAILURE,
+                            "the name " + host + " does not resolve, so no IP address is published",
+                            Remedy.of(
+                                    "Add " + host
+                                            + " to DNS. The nodes then publish its address by themselves. If the name is mistyped, publish the right one."))
+                    .withImpact(Impact.NO_MASTER_FOUND));
+        }
+        return all;
+    }
+
+    private @Nullable Readiness readiness() {
+        return status == null ? null : status.readiness();
+    }
+
+    public Severity severity() {
+        return Problem.worstOf(problems().stream());
+    }
+
+    public Badge health() {
+        List<Problem> problems = problems();
+        if (!problems.isEmpty()) {
+            return new Badge(
+                    problems.get(0).severity(),
+                    problems.get(0).condition().kind().text());
+        } else if (status == null || status.equals(ClusterStatus.INITIAL)) {
+            return new Badge(null, status == null ? "not monitored" : "not probed");
+        }
+        return new Badge(
+                Severity.OK,
+                status.conditions().isEmpty() ? "healthy" : status.condition().text());
+    }
+
+    /** The readiness. During an outage that starts no failover, it must not suggest that one will come. */
+    public Badge failover() {
+        if (!isAutomatic) {
+            return new Badge(null, "off");
+        } else if (readiness() instanceof Readiness.Blocked blocked) {
+            return new Badge(
+                    Severity.WARNING,
+                    "blocked: " + blocked.blockers().get(0).kind().text());
+        } else if (readiness() == null) {
+            return Badge.UNKNOWN;
+        }
+        boolean isOtherOutage = severity() == Severity.CRITICAL
+                && problems().stream().noneMatch(each -> each.is(Condition.DEAD_MASTER));
+        return isOtherOutage ? new Badge(Severity.WARNING, "only if the master dies") : new Badge(Severity.OK, "ready");
+    }
+
+    /** Whether a problem of this cluster says that a server in this data centre does not respond. */
+    boolean isOutageIn(String dataCentre, Problem problem) {
+        HostPort server = Objects.requireNonNullElse(problem.condition().server(), master.address());
+        return dataCentre.equals(dataCentres.get(server))
+                && (problem.is(Condition.DEAD_REPLICA)
+                        || problem.is(Condition.DEAD_MASTER)
+                        || problem.is(Condition.UNREACHABLE_MASTER));
+    }
+}

@@ -1,0 +1,155 @@
+package io.heliograph.daemon.health;
+
+import io.heliograph.command.Remedy;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.condition.Condition.Severity;
+import io.heliograph.daemon.condition.Impact;
+import io.heliograph.daemon.delivery.StoreStatus;
+import io.heliograph.daemon.ha.explain.Advice;
+import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.ReadinessText;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * All that is wrong with the group, its nodes, their stores and its clusters. One fault is one problem, however many
+ * subjects it affects.
+ *
+ * @param problems the worst first
+ */
+public record Health(List<NodeHealth> nodes, List<ClusterReport> clusters, List<Problem> problems) {
+
+    /** @param nodes all members; empty if they have not been queried */
+    public static Health of(List<NodeHealth> nodes, List<ClusterReport> clusters) {
+        List<Problem> problems = new ArrayList<>();
+        clusters.forEach(cluster -> problems.addAll(cluster.problems()));
+        withholdRiskyResume(problems);
+        nodes.forEach(node -> problems.addAll(node.problems()));
+        for (NodeHealth node : nodes) {
+            if (node.status() instanceof MemberStatus.Unreachable silent) {
+                foldDataCentre(silent, nodes, clusters, problems);
+            }
+        }
+        if (!nodes.isEmpty() && nodes.stream().noneMatch(NodeHealth::isLeader)) {
+            foldLostQuorum(problems);
+        }
+        foldFailoverLimit(clusters, problems);
+        problems.sort(Problem.WORST_FIRST);
+        return new Health(nodes, clusters, List.copyOf(problems));
+    }
+
+    public Severity severity() {
+        return Problem.worstOf(problems.stream());
+    }
+
+    /** One sentence without a full stop: the worst problem, or else a summary of the group. */
+    public String headline() {
+        if (!problems.isEmpty()) {
+            return problems.get(0).title();
+        }
+        long unmonitored =
+                clusters.stream().filter(cluster -> cluster.status() == null).count();
+        long ready = clusters.stream().filter(ClusterReport::isAutomatic).count();
+        return "All is well: " + (nodes.size() == 1 ? "1 data centre has " : nodes.size() + " data centres agree on ")
+                + clusters.size() + (clusters.size() == 1 ? " master" : " masters")
+                + (ready > 0 ? "; " + ready + " ready for automatic failover" : "")
+                + (unmonitored > 0 ? "; " + unmonitored + " not monitored" : "");
+    }
+
+    /** Ending the pause of the whole group is no safe step for one cluster while it is the last resort of another. */
+    private static void withholdRiskyResume(List<Problem> problems) {
+        if (problems.stream()
+                .map(each -> each.condition().remedy().lastResort())
+                .anyMatch(last -> last != null && last.command().equals(Commands.RESUME_ALL))) {
+            Remedy othersFirst =
+                    Remedy.of("Keep the pause until the clusters that could lose writes have a working master.");
+            problems.replaceAll(each -> each.condition().remedy().command().equals(Commands.RESUME_ALL)
+                    ? new Problem(each.subject(), each.condition().withRemedy(othersFirst), each.consequences())
+                    : each);
+        }
+    }
+
+    /**
+     * A silent node, together with most servers beside it, is the loss of a data centre. A cluster that has lost its
+     * master there stays a problem of its own, because it needs its own decision.
+     */
+    private static void foldDataCentre(
+            MemberStatus.Unreachable node,
+            List<NodeHealth> nodes,
+            List<ClusterReport> clusters,
+            List<Problem> problems) {
+        String dataCentre = node.dataCentre();
+        Set<Problem> outages = clusters.stream()
+                .flatMap(cluster -> cluster.problems().stream().filter(each -> cluster.isOutageIn(dataCentre, each)))
+                .collect(Collectors.toSet());
+        long servers = clusters.stream()
+                .flatMap(cluster -> cluster.dataCentres().values().stream())
+                .filter(dataCentre::equals)
+                .count();
+        Set<Subject> stores = nodes.stream()
+                .flatMap(writer -> writer.status().stores().stream()
+                        .filter(store -> isBeside(node, store) && store.state() == StoreStatus.State.DOWN)
+                        .map(store -> Subject.store(writer.id(), store.name())))
+                .collect(Collectors.toSet());
+        if (servers == 0 ? stores.isEmpty() : 2L * outages.size() <= servers) {
+            return;
+        }
+        Subject subject = Subject.node(node.id());
+        Predicate<Problem> follows = each -> each.subject().equals(subject)
+                || stores.contains(each.subject())
+                || (each.is(Condition.DEAD_REPLICA) && outages.contains(each));
+        ActiveCondition lost = ActiveCondition.of(
+                        Condition.DATA_CENTRE_UNREACHABLE,
+                        "neither the node nor the other machines in " + dataCentre + " respond",
+                        Remedy.of("Restore the network or the power of " + dataCentre
+                                + ". Its node, stores and replicas then catch up by themselves."))
+                .withFact("they may still be running")
+                .withImpact(problems.stream()
+                        .filter(follows)
+                        .min(Problem.WORST_FIRST)
+                        .orElseThrow()
+                        .condition()
+                        .impact());
+        problems.sort(Problem.WORST_FIRST);
+        problems.add(new Problem(subject, lost).absorb(problems, follows));
+    }
+
+    /** Whether a store that another node writes is in the data centre of this node. */
+    private static boolean isBeside(MemberStatus.Unreachable node, MemberStatus.Store store) {
+        return store.name().endsWith("@" + node.dataCentre())
+                || (store.standbyFor() != null && store.standbyFor().startsWith(node.id() + "/"));
+    }
+
+    private static void foldLostQuorum(List<Problem> problems) {
+        ActiveCondition lost = ActiveCondition.of(
+                        Condition.NO_QUORUM,
+                        "no node is the leader, so no master can be changed",
+                        Remedy.of(
+                                "Start nodes, or repair the network, until more than half of them reach each other. If only this node is cut off, ask another one."))
+                .withImpact(Impact.NO_NEW_MASTERS);
+        problems.add(new Problem(Subject.GROUP, lost)
+                .absorb(
+                        problems,
+                        each -> each.severity() != Severity.CRITICAL
+                                && (each.is(Condition.NODE_DOWN) || each.is(Condition.NO_QUORUM))));
+    }
+
+    private static void foldFailoverLimit(List<ClusterReport> clusters, List<Problem> problems) {
+        Set<Subject> held = clusters.stream()
+                .filter(cluster -> cluster.status() != null && cluster.status().awaitsFailoverLimit())
+                .map(cluster -> Subject.cluster(cluster.alias()))
+                .collect(Collectors.toSet());
+        if (!held.isEmpty()) {
+            ActiveCondition limit =
+                    ActiveCondition.of(Condition.FAILOVER_LIMIT, ReadinessText.FAILOVER_LIMIT, Advice.FAILOVER_LIMIT);
+            problems.add(
+                    0,
+                    new Problem(Subject.GROUP, limit)
+                            .absorb(problems, each -> each.is(Condition.DEAD_MASTER) && held.contains(each.subject())));
+        }
+    }
+}

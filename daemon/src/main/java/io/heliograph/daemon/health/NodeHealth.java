@@ -1,0 +1,169 @@
+package io.heliograph.daemon.health;
+
+import io.heliograph.command.Remedy;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.condition.Condition.Severity;
+import io.heliograph.daemon.condition.Impact;
+import io.heliograph.daemon.delivery.StoreStatus;
+import io.heliograph.raft.MembershipStatus;
+import io.heliograph.raft.RaftRole;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Judges one member and its stores.
+ *
+ * @param ownConditions what the node has found in its files, its name resolution, its notifications and its probes
+ */
+public record NodeHealth(MemberStatus status, List<ActiveCondition> ownConditions) {
+
+    /** A store that lags by more is critical, because it may serve an old master. */
+    private static final int OUTDATED_SECONDS = 30;
+
+    private static final int BEHIND_SECONDS = 10;
+    private static final int MAX_OLD_MASTERS = 3;
+
+    private static final Remedy REPAIR_STORE =
+            Remedy.of("Repair the store. The node updates it as soon as it accepts writes.");
+    private static final Remedy ADOPT = Remedy.of("See which group has written there.", "heliograph adopt --dry-run")
+            .or(Remedy.ofLastResort(
+                    "If no other group uses this store, take it over on its node.",
+                    "heliograph adopt",
+                    "That overwrites the masters in the store, which may be newer."));
+
+    public String id() {
+        return status.id();
+    }
+
+    boolean isLeader() {
+        return status instanceof MemberStatus.Node node && node.role() == RaftRole.LEADER && node.hasQuorum();
+    }
+
+    /** Whether the state of its stores is known. They report down until their node has caught up. */
+    public boolean isInService() {
+        return outage().isEmpty();
+    }
+
+    /** Includes the problems of its stores. */
+    public Severity severity() {
+        return Problem.worstOf(problems().stream());
+    }
+
+    /** The clusters that a store cannot publish do not count against it. */
+    public Severity severityOf(MemberStatus.Store store) {
+        return Problem.worstOf(conditionsOf(store).map(each -> problemOf(store, each)));
+    }
+
+    public List<Problem> problems() {
+        Stream<Problem> ofNode = Stream.concat(outage().stream(), ownConditions.stream())
+                .map(each -> new Problem(Subject.node(id()), each));
+        Stream<Problem> ofStores = status.stores().stream()
+                .filter(store -> isInService())
+                .flatMap(store -> Stream.concat(
+                                conditionsOf(store),
+                                store.unpublished().stream().map(NodeHealth::unpublished))
+                        .map(each -> problemOf(store, each)));
+        return Stream.concat(ofNode, ofStores).toList();
+    }
+
+    private Problem problemOf(MemberStatus.Store store, ActiveCondition condition) {
+        return new Problem(Subject.store(id(), store.name()), condition);
+    }
+
+    private Optional<ActiveCondition> outage() {
+        if (status instanceof MemberStatus.Unreachable silent) {
+            Remedy remedy = Remedy.of("Check the machine of " + id() + ", its service heliograph, and the network.");
+            return Optional.of(withOldMasters(
+                    ActiveCondition.of(Condition.NODE_DOWN, "the node " + id() + " does not respond", remedy),
+                    silent.oldMasters()));
+        }
+        MemberStatus.Node node = (MemberStatus.Node) status;
+        if (node.standing() == MembershipStatus.State.MEMBER
+                && !node.standingNote().isEmpty()) {
+            return Optional.of(ActiveCondition.of(
+                    Condition.SEVERAL_GROUPS,
+                    node.standingNote(),
+                    Remedy.of(
+                            "Compare the masters on each node, and choose the group to keep.",
+                            "heliograph cluster list")));
+        }
+        return node.delivering()
+                ? Optional.empty()
+                : Optional.of(ActiveCondition.of(
+                                Condition.NODE_DOWN,
+                                "the node " + id() + " is starting",
+                                Remedy.of("Wait until it has caught up with the leader."))
+                        .withFact(node.standingNote()));
+    }
+
+    private Stream<ActiveCondition> conditionsOf(MemberStatus.Store store) {
+        ActiveCondition drift = ActiveCondition.of(
+                        Condition.STORE_CONFLICT,
+                        "another client has changed its keys",
+                        Remedy.of("Find the client that writes these keys, and stop it."))
+                .withImpact(Impact.UNRELIABLE_LOOKUP);
+        return Stream.concat(ofDelivery(store).stream(), store.drifted() > 0 ? Stream.of(drift) : Stream.empty());
+    }
+
+    private Optional<ActiveCondition> ofDelivery(MemberStatus.Store store) {
+        if (store.state() == StoreStatus.State.FENCED) {
+            // after a restore, adopting the store would overwrite the newer master that the node has found there
+            boolean hasNewerMaster = ownConditions.stream().anyMatch(each -> each.kind() == Condition.STORE_CONFLICT);
+            return hasNewerMaster
+                    ? Optional.empty()
+                    : Optional.of(ActiveCondition.of(
+                            Condition.STORE_CONFLICT,
+                            "it holds newer revisions, because the group was rebuilt, or another group writes there, too",
+                            ADOPT));
+        } else if (store.lastError().equals(StoreStatus.BLANKED)) {
+            return Optional.of(ActiveCondition.of(
+                            Condition.STORE_BEHIND,
+                            "blank-without-quorum has emptied its master keys",
+                            Remedy.of("Reconnect its node to the other nodes. The keys then return."))
+                    .withImpact(Impact.NO_MASTER_FOUND));
+        }
+        Condition kind = store.state() == StoreStatus.State.DOWN ? Condition.STORE_DOWN : Condition.STORE_BEHIND;
+        return symptomOf(store)
+                .map(symptom -> ActiveCondition.of(kind, symptom, REPAIR_STORE)
+                        .withFact(store.lastError().isEmpty() ? "" : "its last error is: " + store.lastError()))
+                .map(found -> store.lagSeconds() > OUTDATED_SECONDS ? found.withImpact(Impact.WRONG_MASTER) : found)
+                .map(found -> withOldMasters(found, store.oldMasters()));
+    }
+
+    private static Optional<String> symptomOf(MemberStatus.Store store) {
+        if (store.lagSeconds() > BEHIND_SECONDS || !store.oldMasters().isEmpty()) {
+            return Optional.of("a change has waited for " + (long) store.lagSeconds() + " s");
+        } else if (store.state() == StoreStatus.State.DOWN) {
+            return Optional.of("its node cannot write to it");
+        } else if (store.state() == StoreStatus.State.PARKED) {
+            return Optional.of("it rejects some writes");
+        }
+        return store.lastError().isEmpty()
+                ? Optional.empty()
+                : Optional.of("it accepts the keys, but reports an error");
+    }
+
+    private static ActiveCondition withOldMasters(ActiveCondition condition, List<OldMaster> all) {
+        return all.isEmpty()
+                ? condition
+                : condition
+                        .withImpact(Impact.WRONG_MASTER)
+                        .withFacts(all.stream()
+                                .limit(MAX_OLD_MASTERS)
+                                .map(old -> "it was last seen to name " + old.named() + " for " + old.cluster()
+                                        + ", whose master is " + old.master())
+                                .toList())
+                        .withFact(all.size() > MAX_OLD_MASTERS ? "it names old masters of other clusters, too" : "");
+    }
+
+    private static ActiveCondition unpublished(MemberStatus.Unpublished cluster) {
+        return ActiveCondition.of(
+                        Condition.STORE_BEHIND,
+                        "it cannot publish " + cluster.cluster(),
+                        Remedy.of("Remove that cause. The other clusters are not affected."))
+                .withFact(cluster.reason())
+                .withImpact(cluster.impact());
+    }
+}

@@ -1,0 +1,68 @@
+package io.heliograph.daemon.http.v1;
+
+import io.heliograph.command.Remedy;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.condition.Condition.Severity;
+import io.heliograph.daemon.health.ClusterReport;
+import io.heliograph.daemon.health.Problem;
+import io.heliograph.net.HostPort;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The schema {@code HealthProblem}. */
+record ProblemJson(
+        Condition name,
+        Severity severity,
+        String subject,
+        String title,
+        @Nullable HostPort server,
+        @Nullable Instant since,
+        List<String> facts,
+        String impact,
+        Remedy remedy,
+        String runbook,
+        List<Consequence> consequences,
+        int consequenceCount) {
+
+    /** The loss of a data centre can have thousands. */
+    private static final int MAX_CONSEQUENCES = 6;
+
+    record Consequence(Condition name, String subject, List<String> facts, Remedy.@Nullable LastResort lastResort) {}
+
+    static List<ProblemJson> listOf(ClusterReport cluster) {
+        return cluster.problems().stream().map(ProblemJson::of).toList();
+    }
+
+    static ProblemJson of(Problem problem) {
+        ActiveCondition condition = problem.condition();
+        return new ProblemJson(
+                condition.kind(),
+                condition.severity(),
+                problem.subject().toString(),
+                problem.title(),
+                condition.server(),
+                condition.since().equals(Instant.EPOCH) ? null : condition.since(),
+                condition.sentences(),
+                condition.impact().sentence(),
+                condition.remedy(),
+                condition.kind().runbook(),
+                problem.consequences().stream()
+                        .limit(MAX_CONSEQUENCES)
+                        .map(each -> consequence(each, condition.remedy()))
+                        .toList(),
+                problem.consequences().size());
+    }
+
+    private static Consequence consequence(Problem problem, Remedy ofCause) {
+        ActiveCondition condition = problem.condition();
+        Remedy.LastResort own = condition.remedy().lastResort();
+        return new Consequence(
+                condition.kind(),
+                problem.subject().toString(),
+                condition.sentences(),
+                Objects.equals(own, ofCause.lastResort()) ? null : own);
+    }
+}

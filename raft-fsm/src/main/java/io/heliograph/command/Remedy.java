@@ -1,0 +1,57 @@
+package io.heliograph.command;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the operator can do about a problem. Each text consists of whole sentences. Each command is complete, so that it
+ * can be pasted into a shell.
+ *
+ * @param step the safe next step, which never loses an acknowledged write; empty if the rule knows none
+ * @param command carries out that step; empty for an action on a host, and for waiting
+ * @param lastResort for when the safe step is impossible, or too slow; null for none
+ */
+public record Remedy(String step, String command, @Nullable LastResort lastResort) {
+
+    public static final Remedy NONE = of("");
+
+    /** @param cost what it can lose, or put at risk */
+    public record LastResort(String step, String command, String cost) {}
+
+    public static Remedy of(String step) {
+        return of(step, "");
+    }
+
+    public static Remedy of(String step, String command) {
+        return new Remedy(step, command, null);
+    }
+
+    /** A remedy without a safe step. */
+    public static Remedy ofLastResort(String step, String command, String cost) {
+        return new Remedy("", "", new LastResort(step, command, cost));
+    }
+
+    /** Takes the safe step and the last resort from the other remedy, each only if this one has none. */
+    public Remedy or(Remedy other) {
+        Remedy safe = step.isEmpty() ? other : this;
+        return new Remedy(safe.step, safe.command, lastResort == null ? other.lastResort : lastResort);
+    }
+
+    public Remedy withoutLastResort() {
+        return of(step, command);
+    }
+
+    /** Whether either of its steps has a command. */
+    public boolean hasCommand() {
+        return !command.isEmpty() || lastResort != null;
+    }
+
+    /** All of it in one line, to follow a message that has no full stop; empty for {@link #NONE}. */
+    public String afterMessage() {
+        String safe = (step.isEmpty() ? "" : " " + step) + (command.isEmpty() ? "" : " Run: " + command);
+        String last = lastResort == null
+                ? ""
+                : (command.isEmpty() ? "" : " -") + " Last resort: " + lastResort.step + " " + lastResort.cost
+                        + " Run: " + lastResort.command;
+        return equals(NONE) ? "" : "." + safe + last;
+    }
+}

@@ -20,6 +20,7 @@ import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.roles.RejoinCheck;
 import io.heliograph.daemon.ha.topology.Divergence;
+import io.heliograph.daemon.ha.topology.Durability;
 import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.daemon.ha.topology.Prerequisites;
 import io.heliograph.daemon.ha.topology.Replicas;
@@ -179,7 +180,19 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
                 .allMatch(other -> !at(other).writable()
                         && (stateOf(other).hasNoAcknowledgedLoss()
                                 || (view.isReachable(other)
+                                        && !mayHideWrites(other)
                                         && applied.contains(at(other).server().retrieved()))));
+    }
+
+    /**
+     * Whether a replica's relay log, which the view lacks, may have writes that the master has lost in a restart. The
+     * master would have refused the receiver of such a replica.
+     */
+    private boolean mayHideWrites(HostPort server) {
+        return isMySql()
+                && Durability.hasRestarted(cluster, view)
+                && at(server).source() != null
+                && !at(server).receiving();
     }
 
     /** Whether the commits of the master wait for a semi-sync ACK. */

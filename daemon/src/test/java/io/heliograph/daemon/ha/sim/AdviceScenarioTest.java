@@ -80,6 +80,21 @@ class AdviceScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_restarted_master_has_lost_writes_that_only_relay_logs_have_then_no_safe_step_makes_it_writable() {
+        start(Setup.asynchronous(MARIADB, 3).manual());
+        sim.servers.all().forEach(each -> each.setApplierBlocked(true));
+        sim.run(1_000);
+
+        db1.setTruncatesAtRecovery(true);
+        db1.restart(true);
+        db1.setTruncatesAtRecovery(false); // as if its disk had lost them: no setting reveals that
+
+        sim.expectAlways("the master is to stay read-only", REACTION_MILLIS, () -> !safeCommand()
+                .contains("read_only"));
+        assertThat(sim.status().condition()).isEqualTo(Condition.MASTER_READ_ONLY);
+    }
+
+    @Test
     void when_the_master_returns_truncated_while_a_replica_is_cut_off_then_the_status_names_the_loss() {
         startWithDb2AsMaster(Setup.semiSync(MARIADB, 4));
         loseLastReplicaAndMaster();

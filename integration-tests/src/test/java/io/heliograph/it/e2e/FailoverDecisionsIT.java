@@ -424,11 +424,15 @@ class FailoverDecisionsIT extends ReparentFixture {
                     .orThrow();
 
             assertThat(aborted.at("/problems/0").toString())
-                    .contains("heliograph failover orders")
-                    .doesNotContain("read_only = 0")
-                    .contains("has lost transactions that it had sent to " + address(3));
+                    .contains("The master lacks transactions that it had before")
+                    .doesNotContain("read_only = 0");
+            assertThat(aborted.at("/problems/0/remedy/step").asText()).contains(address(1), "stop that server");
             assertThat(running.join().status()).isEqualTo(409);
         }
+        databases.server(1).stop();
+        await("the advice").atMost(SOON).untilAsserted(() -> assertThat(
+                        topology().at("/problems/0/remedy").toString())
+                .contains("heliograph failover orders"));
         failover(Map.of()).orThrow();
         awaitMaster(3);
         assertThat(query(3, "select count(*) from notes")).isEqualTo("1");

@@ -45,7 +45,7 @@ public final class ClusterHealth {
             return new Detection(
                     null,
                     Condition.DATA_CHANGED,
-                    hasSameIdentity() ? ConditionText.LOST_TRANSACTIONS : ConditionText.OTHER_SERVER);
+                    hasOtherId() ? ConditionText.OTHER_SERVER : ConditionText.LOST_TRANSACTIONS);
         }
         Set<HostPort> writable = servers.others(server -> view.get(server).writable());
         List<HostPort> rivals = writable.stream()
@@ -127,12 +127,12 @@ public final class ClusterHealth {
                         : isStandby ? Condition.STANDBY_CLUSTER : Condition.MASTER_READ_ONLY);
     }
 
-    private boolean hasSameIdentity() {
-        return master.server()
-                .id()
-                .equals(servers.known
-                        .getOrDefault(published, master.history().written())
-                        .id());
+    /** False if the earlier id is unknown: the Raft log does not record it. */
+    private boolean hasOtherId() {
+        String earlier = servers.known
+                .getOrDefault(published, master.history().written())
+                .id();
+        return !earlier.isEmpty() && !earlier.equals(master.server().id());
     }
 
     private static Detection about(Condition condition, HostPort server, String text) {

@@ -253,7 +253,7 @@ class NoHarmIT {
                         .body()
                         .path("blockers")
                         .findValuesAsText("name"))
-                .containsExactly("unmonitored");
+                .containsExactly("master-unmonitored");
         assertThat(directory.resolve("hook.fence")).doesNotExist();
     }
 

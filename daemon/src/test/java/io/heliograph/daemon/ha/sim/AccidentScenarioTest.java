@@ -31,7 +31,7 @@ class AccidentScenarioTest extends OtherToolsScenario {
         db(2).kill();
         sim.nodes.forEach(SimNode::restart);
         await(LONG);
-        assertThat(sim.status().condition()).isIn(Condition.DATA_CHANGED, Condition.DATA_CHANGED);
+        assertThat(sim.status().condition()).isEqualTo(Condition.DATA_CHANGED);
     }
 
     @Tag("quick")

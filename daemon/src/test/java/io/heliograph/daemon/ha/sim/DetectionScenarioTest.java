@@ -663,8 +663,7 @@ class DetectionScenarioTest extends OtherToolsScenario {
         tools.restore(db(1), reinstalled(backup));
         await(10);
         rebuild(db(2), db(1));
-        assertThat(sim.status().condition())
-                .isEqualTo(version.equals(POSTGRESQL) ? Condition.DATA_CHANGED : Condition.DATA_CHANGED);
+        assertThat(sim.status().condition()).isEqualTo(Condition.DATA_CHANGED);
         tools.acknowledge();
         await(LONG);
         assertThat(sim.status().condition()).isEqualTo(Condition.NONE);

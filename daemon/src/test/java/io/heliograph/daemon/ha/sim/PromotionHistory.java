@@ -35,7 +35,7 @@ final class PromotionHistory {
 
     /** The conditions that ask the operator which data to keep. */
     private static final Set<Condition> NEEDS_OPERATOR =
-            Set.of(Condition.DATA_CHANGED, Condition.DATA_CHANGED, Condition.UNCONFIRMED_MASTER, Condition.SPLIT_BRAIN);
+            Set.of(Condition.DATA_CHANGED, Condition.UNCONFIRMED_MASTER, Condition.SPLIT_BRAIN);
 
     private final SplittableRandom random;
     private final Simulation sim;

@@ -231,8 +231,6 @@ final class Promotions {
     }
 
     private boolean isAccepted() {
-        return sim.leader().status() != null
-                && sim.status().condition() != Condition.DATA_CHANGED
-                && sim.status().condition() != Condition.DATA_CHANGED;
+        return sim.leader().status() != null && sim.status().condition() != Condition.DATA_CHANGED;
     }
 }

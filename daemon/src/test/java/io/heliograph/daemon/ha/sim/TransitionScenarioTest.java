@@ -114,8 +114,7 @@ class TransitionScenarioTest extends Scenario {
 
         assertThat(shown)
                 .contains(Condition.DEAD_REPLICA)
-                .doesNotContain(
-                        Condition.REPLICATION_STOPPED, Condition.REPLICATION_STOPPED, Condition.MASTER_READ_ONLY);
+                .doesNotContain(Condition.REPLICATION_STOPPED, Condition.MASTER_READ_ONLY);
     }
 
     @Test

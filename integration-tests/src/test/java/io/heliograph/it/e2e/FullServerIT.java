@@ -187,7 +187,8 @@ class FullServerIT {
             run(3, "stop replica io_thread");
             run(3, "start replica io_thread");
             run(3, "do sleep(0.3)");
-            return query(3, "show replica status").startsWith("Connecting");
+            return query(3, "select count(*) from information_schema.processlist where state like 'Connecting to%'")
+                    .equals("1");
         });
         String isRaised = "select @@global.max_connections > " + LIMIT;
         await("a raised limit")

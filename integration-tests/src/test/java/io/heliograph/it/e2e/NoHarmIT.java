@@ -116,8 +116,8 @@ class NoHarmIT {
         }
 
         eventually(
-                () -> assertThat(node.get("/v1/status").body().path("problems").findValuesAsText("text"))
-                        .containsExactly("dc1/probes are late"));
+                () -> assertThat(node.get("/v1/status").body().path("problems").findValuesAsText("name"))
+                        .containsExactly("probes-late"));
         assertThat(node.log()).containsOnlyOnce("Probes are late").doesNotContain("dead-master");
     }
 

@@ -147,6 +147,11 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
         if (blocker != null) {
             return found.withFact(blocker.message()).withRemedy(blocker.remedy());
         }
+        if (view.reachable().stream().anyMatch(server -> !server.equals(master()) && mayHideWrites(server))) {
+            // a failover reads the relay logs
+            return found.withFact(ConditionText.MAY_LACK_WRITES)
+                    .withRemedy(Advice.findNewestServer(alias()).or(Advice.failover(alias())));
+        }
         // after an abort or a restore, the published master can still be a replica
         boolean hasSource = !at(master()).server().sources().isEmpty();
         return hasNewestWrites(master())

@@ -91,7 +91,7 @@ class AdviceScenarioTest extends Scenario {
 
         sim.expectAlways("the master is to stay read-only", REACTION_MILLIS, () -> !safeCommand()
                 .contains("read_only"));
-        assertThat(sim.status().condition()).isEqualTo(Condition.MASTER_READ_ONLY);
+        assertThat(lastResort()).isEqualTo("heliograph failover orders");
     }
 
     @Test

@@ -40,7 +40,9 @@ class MonitoringNodeTest {
             assertThat(history.out()).contains(switchover.err());
             assertThat(history.err()).isEmpty();
             assertThat(run(node, "cluster show orders").out()).contains(switchover.err());
-            assertThat(run(node, "abort orders").out()).contains("next: " + two.address() + " accepts writes");
+            assertThat(run(node, "abort orders").out())
+                    .contains("master " + two.address() + " is published")
+                    .containsPattern(two.address() + " +writable");
         }
     }
 }

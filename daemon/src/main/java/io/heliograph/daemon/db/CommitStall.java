@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides from the successive probes of one MySQL or MariaDB server whether its writes are blocked. They are blocked if
  * no commit completes, while the process list keeps showing writes that wait. These need not be the same writes,
- * because clients give up and try again.
+ * because clients time out and try again.
  *
  * <p>For each probe, call {@link #observe}, and then {@link #addWaiters} if it asks for that. All times are nanoseconds
  * of one monotonic clock.

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/** What the monitoring user's probes, one a second, find on a real master whose clients give up after a second. */
+/** What the monitoring user's probes, one a second, find on a real master whose clients time out after a second. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class BlockedWritesContract {
 
@@ -142,7 +142,7 @@ abstract class BlockedWritesContract {
         try (Statement statement = connection.createStatement()) {
             statement.execute(sql);
         } catch (SQLException e) {
-            // the client has given up, or was killed
+            // the client has timed out, or was killed
         }
     }
 

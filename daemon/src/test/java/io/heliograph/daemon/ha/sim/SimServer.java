@@ -251,7 +251,7 @@ public final class SimServer {
     /** The connection id that it reports for the holder of a global lock; 0 if it cannot tell. */
     long lockHolder;
 
-    /** A client that waits for a global lock gives up after this time. */
+    /** A client that waits for a global lock times out after this long. */
     long clientTimeoutMillis = 2_000;
 
     /** The pause before that client tries again. */

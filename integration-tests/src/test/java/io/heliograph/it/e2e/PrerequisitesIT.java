@@ -163,7 +163,7 @@ class PrerequisitesIT {
 
         for (int replica : List.of(2, 3)) {
             String rejoin = "rejoin orders " + servers.address(replica);
-            awaitInTopology("/conditions", servers.either("skip_slave_start", "skip_replica_start"), rejoin);
+            awaitInTopology("/problems", servers.either("skip_slave_start", "skip_replica_start"), rejoin);
             heliograph(rejoin, 0);
         }
         eventually(() -> assertThat(topology().path("conditions")).isEmpty());

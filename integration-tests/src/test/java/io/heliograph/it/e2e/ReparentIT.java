@@ -438,7 +438,8 @@ class ReparentIT extends ReparentFixture {
 
         databases.server(1).restart();
         runSuggestedCommand("split-brain", "set global read_only = 1");
-        runSuggestedCommand("errant-transactions", "heliograph cluster show orders");
+        // this group has no rebuild hooks; RebuildIT runs the command
+        awaitSuggestedCommand("errant-transactions", "heliograph rebuild orders " + address(1));
 
         databases.server(2).stop();
         runSuggestedCommand("dead-master", "heliograph failover orders");
@@ -480,14 +481,20 @@ class ReparentIT extends ReparentFixture {
                 .isEqualTo("ok"));
     }
 
-    /** Waits for a condition, and runs the command that the status suggests for it. */
-    private void runSuggestedCommand(String condition, String expected) throws IOException {
+    private void awaitSuggestedCommand(String condition, String expected) {
         await(condition).atMost(SOON).untilAsserted(() -> {
             assertThat(topology().path("condition").asText())
                     .as(() -> topology().toString())
                     .isEqualTo(condition);
-            assertThat(suggestedCommand(expected)).contains(expected);
+            assertThat(suggestedCommand(expected))
+                    .as(() -> topology().path("problems").toString())
+                    .contains(expected);
         });
+    }
+
+    /** Waits for a condition, and runs the command that the status suggests for it. */
+    private void runSuggestedCommand(String condition, String expected) throws IOException {
+        awaitSuggestedCommand(condition, expected);
         Files.writeString(
                 directory.resolve(".my.cnf"),
                 "[client]%nuser=%s%npassword=%s%n"

@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.sim;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Rebuild;
+import io.heliograph.command.Remedy;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.condition.Condition;
@@ -173,8 +174,7 @@ final class Liveness {
                                 Math.max(ACK_TIMEOUT_MILLIS, sim.setup.ackTimeoutMillis) + slowestAckMillis()));
         if (!isReplacedInTime && !isBlockedByCutBetweenReplicas(old)) {
             sim.check(
-                    (warns(ready, "cannot pass transactions on")
-                                    && sim.status().worst().remedy().lastResort() != null)
+                    (warns(ready, "cannot pass transactions on") && offersForcedFailover())
                             || (warns(ready, "once it has caught up")
                                     && sim.status()
                                             .message()
@@ -523,5 +523,10 @@ final class Liveness {
                                 .allMatch(each -> each.kind() == Blocker.Kind.NO_CANDIDATE
                                         || each.kind() == Blocker.Kind.NO_PROMOTE
                                         || each.kind() == Blocker.Kind.OTHER_DATA_CENTRE));
+    }
+
+    private boolean offersForcedFailover() {
+        Remedy.LastResort lastResort = sim.status().worst().remedy().lastResort();
+        return lastResort != null && lastResort.command().endsWith("--force");
     }
 }

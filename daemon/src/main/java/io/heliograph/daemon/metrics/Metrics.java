@@ -436,7 +436,9 @@ public final class Metrics implements DeliveryMetrics {
         for (Meter meter : meters) {
             String cluster = meter.getId().getTag("cluster");
             String store = meter.getId().getTag("store");
-            if ((cluster != null && !isRegistered.test(cluster)) || (store != null && !storeNames.contains(store))) {
+            // a condition of the node itself has an empty store
+            boolean isOfRemovedStore = store != null && !store.isEmpty() && !storeNames.contains(store);
+            if ((cluster != null && !isRegistered.test(cluster)) || isOfRemovedStore) {
                 registry.remove(meter);
             }
         }

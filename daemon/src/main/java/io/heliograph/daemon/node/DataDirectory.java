@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /** The data directory of one node, locked while it is open: it cannot be used by two processes or by another node. */
 public final class DataDirectory implements AutoCloseable {
 
-    /** Development builds before 0.1.0 wrote 1 and 2, whatever the format of their logs and snapshots. */
-    private static final int FORMAT = 3;
+    /** Development builds before 0.1.0 wrote 1 to 3, whatever the format of their logs and snapshots. */
+    private static final int FORMAT = 4;
 
     private final Path directory;
     private final FileChannel channel;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.testing.FreePorts;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -11,7 +12,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class EarlierBuildTest {
 
-    /** Saved by the last build with the old formats. */
+    /** Saved by a development build. */
     private static final Path SAVED = Path.of("src/test/resources/golden/snapshot-of-earlier-build.hex");
 
     @TempDir
@@ -71,7 +71,7 @@ class EarlierBuildTest {
         Path data = directory.resolve("data");
         Files.copy(
                 Path.of(snapshot), Files.createDirectories(data.resolve("raft")).resolve(file));
-        Files.writeString(data.resolve("node.json"), "{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":1}");
+        Files.writeString(data.resolve("node.json"), "{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":3}");
         Map<Path, String> before = files();
 
         Run.of("bootstrap", "--config", configuration).expectFailure(13, data.toString(), "development build");
@@ -81,8 +81,17 @@ class EarlierBuildTest {
         assertThat(files()).isEqualTo(before);
     }
 
-    @Test
-    void when_a_snapshot_is_from_an_earlier_build_then_it_is_neither_inspected_nor_restored() {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void when_a_snapshot_is_from_an_earlier_build_then_it_is_neither_inspected_nor_restored(int version)
+            throws IOException {
+        Path file = Path.of(snapshot);
+        Files.write(
+                file,
+                ByteBuffer.wrap(Files.readAllBytes(file))
+                        .putInt(Integer.BYTES, version)
+                        .array());
+
         Run.of("snapshot", "inspect", snapshot, "--group", "orders").expectFailure(1, "development build");
         restore("--snapshot=" + snapshot).expectFailure(1, "development build");
 

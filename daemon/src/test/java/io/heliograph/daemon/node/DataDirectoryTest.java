@@ -44,7 +44,7 @@ class DataDirectoryTest {
         }
         assertThat(data().resolve("node.json"))
                 .content()
-                .isEqualToIgnoringWhitespace("{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":3}");
+                .isEqualToIgnoringWhitespace("{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":4}");
         try (var files = Files.list(data())) {
             assertThat(files.map(file -> file.getFileName().toString())).containsExactlyInAnyOrder("lock", "node.json");
         }
@@ -91,8 +91,8 @@ class DataDirectoryTest {
                 "{\"cluster\":\"orders\",\"id\":\"dc1\"}",
                 "{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":\"one\"}",
                 "{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":0}",
-                "{\"cluster\":\"\",\"id\":\"dc1\",\"format\":3}",
-                "{\"cluster\":\"orders\",\"format\":3}"
+                "{\"cluster\":\"\",\"id\":\"dc1\",\"format\":4}",
+                "{\"cluster\":\"orders\",\"format\":4}"
             })
     void when_the_identity_is_damaged_then_it_is_corrupted_data_and_stays_unchanged(String text) throws Exception {
         identity(text);
@@ -111,10 +111,10 @@ class DataDirectoryTest {
 
     @Test
     void when_the_format_is_newer_then_the_message_says_so_even_for_another_node() throws Exception {
-        identity("{\"cluster\":\"other\",\"id\":\"dc9\",\"format\":4}");
+        identity("{\"cluster\":\"other\",\"id\":\"dc9\",\"format\":5}");
         StartupException rejected = rejection("orders", "dc1");
         assertThat(rejected.exitCode()).isEqualTo(13);
-        assertThat(rejected).hasMessageContaining("format 4 is newer").hasMessageContaining("run the newer version");
+        assertThat(rejected).hasMessageContaining("format 5 is newer").hasMessageContaining("run the newer version");
     }
 
     @Test

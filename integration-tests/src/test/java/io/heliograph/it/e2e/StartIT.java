@@ -195,7 +195,7 @@ class StartIT {
         try (HeliographGroup group = HeliographGroup.builder().nodes("dc1").build()) {
             HeliographNode node = group.node("dc1");
             Path identity = Files.createDirectories(node.dataDir()).resolve("node.json");
-            String earlier = "{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":1}";
+            String earlier = "{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":3}";
             Files.writeString(identity, earlier);
 
             assertThat(startError(node, 13)).contains(node.dataDir().toString(), "development build");

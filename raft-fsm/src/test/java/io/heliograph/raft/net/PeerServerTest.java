@@ -123,7 +123,7 @@ class PeerServerTest {
     @Test
     void when_a_node_of_an_earlier_build_connects_then_it_is_rejected() throws Exception {
         try (RawPeer earlier = RawPeer.plain(address)) {
-            earlier.send(RawPeer.frame(Frame.Kind.HELLO.wireId, 0, "test", new byte[] {'b'}));
+            earlier.send(RawPeer.frame(Frame.Kind.HELLO.wireId, 1, "test", new byte[] {'b'}));
             assertThat(earlier.receive()).isEqualTo(Frame.Kind.FAILURE.wireId);
         }
     }
@@ -136,13 +136,13 @@ class PeerServerTest {
                     start(Net.freeAddress(), "c", null).send("a", "who", new byte[0], Net.PATIENCE);
             try (Socket connection = earlier.accept()) {
                 connection.setSoTimeout((int) Net.PATIENCE.toMillis());
-                connection.getOutputStream().write(RawPeer.frame(Frame.Kind.HELLO.wireId, 0, "test", new byte[] {'a'}));
+                connection.getOutputStream().write(RawPeer.frame(Frame.Kind.HELLO.wireId, 1, "test", new byte[] {'a'}));
                 assertThat(connection.getInputStream().readAllBytes()).isEqualTo(RawPeer.hello("test", "c"));
             }
             assertThat(response)
                     .failsWithin(Net.PATIENCE)
                     .withThrowableThat()
-                    .withMessageContaining("protocol versions 0 and 1 are incompatible");
+                    .withMessageContaining("protocol versions 1 and 2 are incompatible");
         }
     }
 

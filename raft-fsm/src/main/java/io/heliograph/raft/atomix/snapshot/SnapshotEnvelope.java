@@ -29,8 +29,8 @@ public record SnapshotEnvelope(LogPosition position, MemberList members, Bytes a
 
     static final String FILE = "snapshot";
 
-    /** Development builds before 0.1.0 wrote 1. */
-    private static final int VERSION = 2;
+    /** Development builds before 0.1.0 wrote 1 and 2. */
+    private static final int VERSION = 3;
 
     private static final int MAGIC = 0x48475253;
     private static final int HEADER_BYTES = 3 * Integer.BYTES;
@@ -53,7 +53,7 @@ public record SnapshotEnvelope(LogPosition position, MemberList members, Bytes a
             throw new IOException("this is not a snapshot: it does not start with HGRS");
         }
         int version = in.getInt();
-        if (version == 1) {
+        if (version > 0 && version < VERSION) {
             throw new IOException(
                     "the snapshot is from a development build before 0.1.0, which this version cannot read;"
                             + " create a new group and register the clusters again (docs/how-to/upgrading.md)");

@@ -6,7 +6,7 @@ public interface FailStop {
     /** Exit code: damaged data. */
     int CORRUPTED_DATA = 10;
 
-    /** Exit code: the state machine failed. */
+    /** Exit code: the state machine failed, or its state differs from that of a majority. */
     int STATE_MACHINE = 11;
 
     /** Exit code: the node is empty and cannot join a group. */

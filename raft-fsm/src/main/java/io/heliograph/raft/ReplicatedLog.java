@@ -114,6 +114,20 @@ public interface ReplicatedLog extends AutoCloseable {
     /** Returns whether this node is a member of its group. */
     MembershipStatus membershipStatus();
 
+    /**
+     * Compares this node's state with that of the other members now, which also happens once a second. Ends the process
+     * with {@link FailStop#STATE_MACHINE} if the state differs from that of a majority.
+     *
+     * @return completes within two seconds, when {@link #mismatchedMembers} covers all members that have responded
+     */
+    CompletableFuture<Void> compareState();
+
+    /**
+     * Returns the sorted ids of the members that had another state than this node at the same log index. A member stays
+     * listed, even while it is down, until the states are equal again or it is removed. The list is not persistent.
+     */
+    List<String> mismatchedMembers();
+
     /** Returns the random number of this node's group, 0 while the node is joining. */
     long group();
 

@@ -42,6 +42,7 @@ public enum Condition {
     FAILOVER_LIMIT(Impact.NO_WRITES, "holds failovers back"),
     NO_QUORUM(Impact.NO_FAILOVER, "has no quorum"),
     SEVERAL_GROUPS(Impact.WRONG_MASTER, "is in another group"),
+    STATE_MISMATCH(Impact.WRONG_MASTER, "has found nodes with different states"),
     DATA_CENTRE_UNREACHABLE(Impact.LATE_MASTERS, "and its data centre are down, or cut off"),
     NODE_DOWN(Impact.LATE_MASTERS, "is out of service"),
     DNS_FAILURE(Impact.UNRELIABLE_LOOKUP, "has a problem with the name of a master"),

@@ -38,6 +38,7 @@ public record Health(List<NodeHealth> nodes, List<ClusterReport> clusters, List<
             foldLostQuorum(problems);
         }
         foldFailoverLimit(clusters, problems);
+        StateMismatch.fold(problems);
         problems.sort(Problem.WORST_FIRST);
         return new Health(nodes, clusters, List.copyOf(problems));
     }

@@ -72,19 +72,33 @@ public final class HealthCollector {
         this.node = node;
         this.controller = controller;
         this.query = GroupQuery.of(
-                node.log(),
-                "node",
-                new GroupQuery.Type<>() {},
-                () -> new Response(ownStatus(), node.conditions().get()));
+                node.log(), "node", new GroupQuery.Type<>() {}, () -> new Response(ownStatus(), ownConditions()));
     }
 
-    /** Queries all members. Never fails, and completes within two seconds. */
+    /** Queries all members, and compares their states meanwhile. Never fails, and completes within two seconds. */
     public CompletableFuture<List<NodeHealth>> nodes() {
-        return query.broadcast("", TIMEOUT).thenApply(responses -> responses.entrySet().stream()
-                .map(each -> each.getValue()
-                        .map(own -> new NodeHealth(own.status(), own.conditions()))
-                        .orElseGet(() -> unreachable(each.getKey().id())))
-                .toList());
+        return query.broadcast("", TIMEOUT)
+                .thenCombine(node.log().compareState(), (responses, compared) -> responses.entrySet().stream()
+                        .map(each -> each.getValue()
+                                .map(this::healthOf)
+                                .orElseGet(() -> unreachable(each.getKey().id())))
+                        .toList());
+    }
+
+    /** This node has responded to itself before the comparison ended, so its conditions are read again. */
+    private NodeHealth healthOf(Response response) {
+        boolean isOwn =
+                response.status().id().equals(node.configuration().node().id());
+        return new NodeHealth(response.status(), isOwn ? ownConditions() : response.conditions());
+    }
+
+    private List<ActiveCondition> ownConditions() {
+        return Stream.concat(
+                        StateMismatch.of(
+                                node.configuration().node().id(), node.log().mismatchedMembers())
+                                .stream(),
+                        node.conditions().get().stream())
+                .toList();
     }
 
     /** Empty until this node has caught up, because its state may be stale. */
@@ -101,7 +115,7 @@ public final class HealthCollector {
     public List<Problem> localProblems() {
         return Stream.concat(
                         clusters().stream().flatMap(cluster -> cluster.problems().stream()),
-                        new NodeHealth(ownStatus(), node.conditions().get()).problems().stream())
+                        new NodeHealth(ownStatus(), ownConditions()).problems().stream())
                 .toList();
     }
 

@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 /**
  * Judges one member and its stores.
  *
- * @param ownConditions what the node has found in its files, its name resolution, its notifications and its probes
+ * @param ownConditions what the node has found in its state, its files, its name resolution, its notifications and its
+ *     probes
  */
 public record NodeHealth(MemberStatus status, List<ActiveCondition> ownConditions) {
 

@@ -48,6 +48,8 @@ public final class FakeLog implements ReplicatedLog {
     private volatile List<GroupMember> members = List.of();
     private volatile MembershipStatus membershipStatus = MembershipStatus.IS_MEMBER;
     private volatile RaftStatus status;
+    private volatile List<String> differing = List.of();
+    private volatile List<String> mismatched = List.of();
     private volatile long quorumNanos = System.nanoTime();
     private volatile CommitOutcome fixedOutcome;
     private volatile RuntimeException failure;
@@ -324,6 +326,22 @@ public final class FakeLog implements ReplicatedLog {
     @Override
     public MembershipStatus membershipStatus() {
         return membershipStatus;
+    }
+
+    /** The next comparison finds that the states of these members differ. */
+    public void differFrom(String... ids) {
+        differing = List.of(ids);
+    }
+
+    @Override
+    public CompletableFuture<Void> compareState() {
+        mismatched = differing;
+        return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public List<String> mismatchedMembers() {
+        return mismatched;
     }
 
     public void setStatus(MembershipStatus other) {

@@ -244,4 +244,17 @@ class HealthTest {
                 .extracting(each -> each.condition().remedy().command())
                 .containsExactly("", "");
     }
+
+    @Test
+    void when_nodes_report_different_states_then_the_group_has_one_critical_problem_that_names_each_pair_once() {
+        nodes.replaceAll(node -> new NodeHealth(
+                node.status(),
+                StateMismatch.of(node.id(), node.id().equals("dc2") ? List.of("dc1", "dc3") : List.of("dc2")).stream()
+                        .toList()));
+
+        expect("CRITICAL The group state-mismatch");
+        assertThat(Health.of(nodes, clusters).problems().get(0).condition().facts())
+                .satisfiesExactly(fact -> assertThat(fact).startsWith("dc1 and dc2 "), fact -> assertThat(fact)
+                        .startsWith("dc2 and dc3 "));
+    }
 }

@@ -31,6 +31,7 @@ import io.heliograph.raft.atomix.membership.NodeIdentity;
 import io.heliograph.raft.atomix.server.AppliedIndex;
 import io.heliograph.raft.atomix.server.GroupChecks;
 import io.heliograph.raft.atomix.server.RaftNode;
+import io.heliograph.raft.atomix.server.StateComparison;
 import io.heliograph.raft.atomix.snapshot.SnapshotEnvelope;
 import io.heliograph.raft.net.MemberMessaging;
 import io.heliograph.raft.net.MemberNetwork;
@@ -42,6 +43,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -91,6 +93,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     private volatile NodeIdentity identity;
     private volatile @Nullable RaftNode node;
     private volatile @Nullable GroupChecks checks;
+    private volatile @Nullable StateComparison comparison;
     /** Why the bootstrap of this node's new group has not completed. */
     private volatile String founding = "";
 
@@ -198,6 +201,11 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     }
 
     private void start() throws IOException, CorruptLogException {
+        Optional<String> mismatch = StateComparison.earlierStop(files);
+        if (mismatch.isPresent()) {
+            failStop.stop(FailStop.STATE_MACHINE, mismatch.get(), new IllegalStateException(StateComparison.MARKER));
+            return;
+        }
         network.serveAnyone(
                 JoinProcedure.IDENTITY,
                 request -> CompletableFuture.completedFuture(currentIdentity().encode()));
@@ -376,8 +384,11 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         network.serve(JoinProcedure.ADMIT, request -> opened.admit(request, this::commitBarrier));
         opened.expect(written.getOrDefault(member.group().number(), 0L));
         opened.begin();
-        GroupChecks started =
-                new GroupChecks(settings, network, membershipThread, opened, member, barrierCommand, this::leave);
+        StateComparison states =
+                new StateComparison(settings.self(), network, membershipThread, opened, files, failStop);
+        comparison = states;
+        GroupChecks started = new GroupChecks(
+                settings, network, membershipThread, opened, member, states, barrierCommand, this::leave);
         checks = started;
         started.start();
     }
@@ -589,6 +600,20 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
                             + " 'heliograph member add " + settings.self()
                             + "', move its data directory away and start it");
         };
+    }
+
+    @Override
+    public CompletableFuture<Void> compareState() {
+        StateComparison states = comparison;
+        return states == null || identity.state() != State.MEMBER
+                ? CompletableFuture.completedFuture(null)
+                : states.compare();
+    }
+
+    @Override
+    public List<String> mismatchedMembers() {
+        StateComparison states = comparison;
+        return states == null ? List.of() : states.mismatchedMembers();
     }
 
     @Override

@@ -16,6 +16,7 @@ import io.heliograph.raft.atomix.membership.JoinProcedure;
 import io.heliograph.raft.atomix.membership.MemberHistory;
 import io.heliograph.raft.atomix.membership.MemberHistory.MemberList;
 import io.heliograph.raft.atomix.membership.NodeIdentity;
+import io.heliograph.raft.atomix.server.StateComparison;
 import io.heliograph.raft.atomix.snapshot.SnapshotEnvelope;
 import io.heliograph.raft.net.MemberNetwork;
 import java.io.IOException;
@@ -85,6 +86,11 @@ public final class OfflineRaftDirectory {
         if (identity.state() != State.MEMBER) {
             throw new IOException(directory + " belongs to a node that is no longer part of its group ("
                     + identity.state() + "): its state is old");
+        }
+        if (StateComparison.earlierStop(files).isPresent()) {
+            throw new IOException(
+                    "the state of this node differed from that of a majority; restore another node, or delete "
+                            + files.path(StateComparison.MARKER) + " to keep this state");
         }
         MemberHistory members = new MemberHistory(identity.members());
         SnapshotEnvelope snapshot = SnapshotEnvelope.read(files);

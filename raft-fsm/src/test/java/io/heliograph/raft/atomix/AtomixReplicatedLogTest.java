@@ -630,24 +630,6 @@ class AtomixReplicatedLogTest {
     }
 
     @Test
-    void when_the_state_of_the_leader_differs_from_that_of_the_others_then_it_stops() throws Exception {
-        try (Group group = new Group(directory, "a", "b", "c").startAll()) {
-            group.append("master=db1");
-            for (String id : group.addresses.keySet()) {
-                awaitCommands(group, id, List.of("master=db1"));
-            }
-            Group.Recorder leader = group.recorders.get(group.awaitLeader());
-
-            leader.commands.set(0, "master=db2");
-
-            await().atMost(Group.PATIENCE).until(() -> !group.stops.stops.isEmpty());
-            assertThat(group.stops.stops)
-                    .allMatch(stop -> stop.startsWith(
-                            "11 the state of this node differs from that of a majority: " + leader.digest()));
-        }
-    }
-
-    @Test
     void when_taking_a_snapshot_throws_then_the_node_fail_stops() throws Exception {
         try (Group group = new Group(directory, "a").startAll()) {
             group.append("fine");

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.command.Command;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.http.Client;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
@@ -89,6 +90,19 @@ class V1ApiTest {
         await().atMost(SOON).until(() -> headline().equals("All is well: 1 data centre has 1 master; 1 not monitored"));
         node.caughtUp = false;
         assertThat(headline()).as("its state can be old").contains("0 masters");
+    }
+
+    @Test
+    void when_the_state_of_a_member_differs_then_the_next_status_and_the_metrics_report_it() {
+        node.log.differFrom("dc2");
+
+        assertThat(headline()).isEqualTo("The group " + Condition.STATE_MISMATCH.title());
+        assertThat(client.get("/metrics").body())
+                .containsPattern("heliograph_node_condition.*state-mismatch.*critical.* 1");
+
+        node.log.differFrom();
+        assertThat(headline()).doesNotContain(Condition.STATE_MISMATCH.title());
+        assertThat(client.get("/metrics").body()).doesNotContain("state-mismatch");
     }
 
     /** orchestrator names a cluster without an alias by its old master. */

@@ -5,18 +5,13 @@ import io.atomix.utils.concurrent.ThreadContext;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.MembershipStatus.State;
 import io.heliograph.raft.RaftSettings;
-import io.heliograph.raft.atomix.log.DurableFiles;
 import io.heliograph.raft.atomix.log.LogPosition;
 import io.heliograph.raft.atomix.membership.JoinProcedure;
 import io.heliograph.raft.atomix.membership.NodeIdentity;
 import io.heliograph.raft.net.MemberMessaging;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -34,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>The group has removed this node, or was superseded by a restored group that contains all of this node's log. A
  *       removed node receives no more messages, so it has to poll.
- *   <li>This node's state has diverged from that of a majority at the same log index.
+ *   <li>This node's state has diverged from that of a majority at the same log index; see {@link StateComparison}.
  * </ul>
  *
  * <p>Also transfers leadership from a leader that cannot reach a member to a voter that can.
@@ -59,6 +54,7 @@ public final class GroupChecks {
     private final ThreadContext thread;
     private final RaftNode node;
     private final NodeIdentity identity;
+    private final StateComparison states;
     private final byte[] barrier;
     private final Consumer<State> leave;
     /** Nodes of other groups. */
@@ -80,6 +76,7 @@ public final class GroupChecks {
             ThreadContext thread,
             RaftNode node,
             NodeIdentity identity,
+            StateComparison states,
             byte[] barrier,
             Consumer<State> leave) {
         this.settings = settings;
@@ -87,13 +84,13 @@ public final class GroupChecks {
         this.thread = thread;
         this.node = node;
         this.identity = identity;
+        this.states = states;
         this.barrier = barrier;
         this.leave = leave;
     }
 
     public void start() {
-        network.serve(subject(), request -> node.digests()
-                .thenApply(digests -> String.join("\n", digests.values()).getBytes(StandardCharsets.UTF_8)));
+        states.serve();
         network.serve(identity.group().subject() + REACH, request -> reached()
                 .thenApply(ids -> String.join("\n", ids).getBytes(StandardCharsets.UTF_8)));
         timer = thread.schedule(INTERVAL, INTERVAL, this::check);
@@ -114,12 +111,6 @@ public final class GroupChecks {
                 thread);
     }
 
-    /** Includes the version: the digest may cover different data in other versions, so those are not compared. */
-    private String subject() {
-        return identity.group().subject() + "-hashes-"
-                + GroupChecks.class.getPackage().getImplementationVersion();
-    }
-
     private void check() {
         boolean isFullCheck = ++intervals % FULL_CHECK_INTERVALS == 0;
         if (isFullCheck || !node.status().hasQuorum()) {
@@ -133,9 +124,7 @@ public final class GroupChecks {
         if (unreachedIntervals % REACH_INTERVALS == 2) {
             findBetterLeader();
         }
-        if (isFullCheck) {
-            node.digests().thenAcceptAsync(this::compareState, thread);
-        }
+        states.compare();
     }
 
     /**
@@ -257,33 +246,5 @@ public final class GroupChecks {
                         + " to another group named "
                         + settings.groupName()
                         + ", and each has writes that the other one lacks; keep one: see docs/runbooks/several-groups.md";
-    }
-
-    private void compareState(Map<String, String> own) {
-        List<String> voters = node.latestMembers().members().values().stream()
-                .filter(GroupMember::voting)
-                .map(GroupMember::id)
-                .toList();
-        List<String> digests = Collections.synchronizedList(new ArrayList<>());
-        CompletableFuture<?>[] requests = voters.stream()
-                .filter(id -> !id.equals(settings.self()))
-                .map(id -> network.send(id, subject(), new byte[0], TIMEOUT)
-                        .thenAccept(response ->
-                                digests.addAll(List.of(new String(response, StandardCharsets.UTF_8).split("\n"))))
-                        .exceptionally(error -> null))
-                .toArray(CompletableFuture[]::new);
-        CompletableFuture.allOf(requests).thenRunAsync(() -> stopIfDiverged(own, digests, voters.size()), thread);
-    }
-
-    private void stopIfDiverged(Map<String, String> own, List<String> others, int voters) {
-        Map<String, Integer> counts = new HashMap<>();
-        for (String digest : others) {
-            String mine = own.get(digest.substring(0, digest.indexOf(':') + 1).replace(":", ""));
-            if (mine != null && !mine.equals(digest) && counts.merge(digest, 1, Integer::sum) > voters / 2) {
-                node.stopAsDivergent("the state of this node differs from that of a majority: " + mine + ", not "
-                        + digest + DurableFiles.REJOIN);
-                return;
-            }
-        }
     }
 }

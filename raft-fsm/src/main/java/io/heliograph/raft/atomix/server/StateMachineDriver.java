@@ -11,11 +11,10 @@ import io.heliograph.raft.atomix.log.LogEntry;
 import io.heliograph.raft.atomix.log.LogPosition;
 import io.heliograph.raft.atomix.membership.MemberHistory;
 import io.heliograph.raft.atomix.snapshot.SnapshotEnvelope;
-import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,9 +32,6 @@ final class StateMachineDriver {
     /** The log is held in memory; above this size, a snapshot is taken to compact it. */
     private static final long MAX_LOG_BYTES = 8L * 1024 * 1024;
 
-    private static final int DIGESTS = 32;
-    private static final int DIGEST_INTERVAL = 1024;
-
     private final RaftSettings settings;
     private final GuardedRaftContext raft;
     private final MemberHistory members;
@@ -47,15 +43,8 @@ final class StateMachineDriver {
     private boolean isShortening;
     /** Position of the last applied entry. Confined to the state thread. */
     private LogPosition last;
-    /** Digests of the state by log index. Confined to the state thread. */
-    private final Map<String, String> digests = new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1L;
 
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, String> eldest) {
-            return size() > DIGESTS;
-        }
-    };
+    private final RecentDigests digests;
 
     /** @param stateMachine has the state of the newest snapshot */
     StateMachineDriver(
@@ -71,6 +60,8 @@ final class StateMachineDriver {
         this.stateMachine = stateMachine;
         this.failStop = failStop;
         this.applied = applied;
+        // the simulation replaces the clock in calls, but not in method references
+        this.digests = new RecentDigests(stateMachine::digest, () -> System.nanoTime());
         this.last = raft.snapshot().position();
         this.handedOver = last.index();
         applied.advance(handedOver);
@@ -104,13 +95,11 @@ final class StateMachineDriver {
         byte[] result =
                 entry.type() == LogEntry.Type.COMMAND ? stateMachine.apply(index, entry.content()) : new byte[0];
         applied(new LogPosition(index, entry.term()));
-        if (index % DIGEST_INTERVAL == 0) {
-            recordDigest();
-        }
         CompletableFuture<CommitOutcome> outcome = outcomes.remove(index);
         if (outcome != null) {
             outcome.complete(new Committed(index, new ResultBytes(result)));
         }
+        digests.applied(index);
     }
 
     private void applied(LogPosition position) {
@@ -182,19 +171,8 @@ final class StateMachineDriver {
         });
     }
 
-    // ---- divergence detection
-
-    private void recordDigest() {
-        String digest = stateMachine.digest();
-        digests.put(digest.substring(0, digest.indexOf(':')), digest);
-    }
-
     /** Returns digests of recent states and of the current one, {@code index:hash}. Threads: any. */
-    CompletableFuture<Map<String, String>> digests() {
-        Supplier<Map<String, String>> current = () -> {
-            recordDigest();
-            return Map.copyOf(digests);
-        };
-        return CompletableFuture.supplyAsync(current, raft.stateThread());
+    CompletableFuture<NavigableMap<Long, String>> digests() {
+        return CompletableFuture.supplyAsync(digests::all, raft.stateThread());
     }
 }

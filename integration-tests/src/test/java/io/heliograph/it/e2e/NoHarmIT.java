@@ -145,7 +145,8 @@ class NoHarmIT {
                 .atMost(SOON)
                 .until(() -> !topology("users").path("blank").asBoolean()
                         && !topology("users").has("lastOperation"));
-        heliograph(worstProblem().at("/remedy/lastResort/command").asText().substring("heliograph ".length()));
+        heliograph(
+                worstProblem().at("/remedy/lastResort/command").asText().substring("heliograph ".length()) + " --yes");
         awaitFailover("users");
 
         application.stop();

@@ -47,7 +47,7 @@
     <tests.limits>-Djunit.jupiter.execution.timeout.default=${tests.timeout} -Djunit.jupiter.execution.timeout.thread.mode.default=SEPARATE_THREAD -Djunit.jupiter.execution.timeout.threaddump.enabled=true</tests.limits>
 
     <!-- Overrides of outdated transitive dependencies -->
-    <netty.version>4.1.141.Final</netty.version>
+    <netty.version>4.2.21.Final</netty.version>
     <guava.version>33.8.0-jre</guava.version>
     <kryo.version>4.0.3</kryo.version>
     <okhttp.version>4.12.0</okhttp.version>
@@ -62,11 +62,12 @@
     <objenesis.version>3.4</objenesis.version>
     <typesafe-config.version>1.4.10</typesafe-config.version>
 
-    <!-- Later versions need Netty 4.2 and Jackson 3. -->
-    <grpc.version>1.82.4</grpc.version>
+    <grpc.version>1.85.1</grpc.version>
+    <!-- Version 8 needs Jackson 3, and consul-client needs Jackson 2. -->
     <fabric8.version>7.9.0</fabric8.version>
 
     <jetcd.version>0.8.7</jetcd.version>
+    <!-- The release that gRPC and jetcd are built with. -->
     <protobuf.version>3.25.9</protobuf.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <jetty.version>12.1.15</jetty.version>
@@ -179,7 +180,7 @@
         <artifactId>atomix-cluster</artifactId>
         <version>${atomix.version}</version>
         <exclusions>
-          <!-- no such native jar is published for current netty 4.1; the classes fall back to NIO -->
+          <!-- no such native jar is published for current versions of Netty; the classes fall back to NIO -->
           <exclusion>
             <groupId>io.netty</groupId>
             <artifactId>netty-transport-native-epoll</artifactId>
@@ -293,6 +294,11 @@
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.protobuf</groupId>
+        <artifactId>protobuf-java</artifactId>
+        <version>${protobuf.version}</version>
       </dependency>
       <dependency>
         <groupId>com.google.guava</groupId>
@@ -478,6 +484,29 @@
           <version>3.3.1</version>
         </plugin>
         <plugin>
+          <groupId>io.github.ascopes</groupId>
+          <artifactId>protobuf-maven-plugin</artifactId>
+          <!-- Later versions need Maven 3.9. -->
+          <version>3.10.3</version>
+          <configuration>
+            <protocVersion>${protobuf.version}</protocVersion>
+            <sourceDirectories>
+              <sourceDirectory>${project.basedir}/src/main/proto</sourceDirectory>
+            </sourceDirectories>
+            <!-- No library has a file that ours import, and searching all jars is slow. -->
+            <ignoreProjectDependencies>true</ignoreProjectDependencies>
+            <embedSourcesInClassOutputs>false</embedSourcesInClassOutputs>
+            <fatalWarnings>true</fatalWarnings>
+          </configuration>
+          <executions>
+            <execution>
+              <goals>
+                <goal>generate</goal>
+              </goals>
+            </execution>
+          </executions>
+        </plugin>
+        <plugin>
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.14.1</version>
           <configuration>
@@ -622,7 +651,7 @@
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/src/test/java/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:InlineMeSuggester:OFF -Xep:StatementSwitchToExpressionSwitch:OFF</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/(src/test/java|generated-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:InlineMeSuggester:OFF -Xep:StatementSwitchToExpressionSwitch:OFF</arg>
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
                 <arg>-J-XX:+UseSerialGC</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>

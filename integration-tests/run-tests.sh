@@ -212,7 +212,7 @@ maven() {
 run() {
   maven "$1" --offline -P '!lint' "-Dtests.lane=${1// /-}" "-Dsurefire.reportNameSuffix=${1// /-}" \
     "-Dgroups=$2" "-DforkCount=$3" \
-    -Denforcer.skip -Dmaven.resources.skip -Dmaven.main.skip -Dmaven.test.failure.ignore \
+    -Denforcer.skip -Dmaven.resources.skip -Dprotobuf.skip -Dmaven.main.skip -Dmaven.test.failure.ignore \
     -Dmaven.test.redirectTestOutputToFile -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false \
     compile "${@:4}"
 }
@@ -264,7 +264,7 @@ compile() {
 
 # Builds the distribution, which only integration tests need. Leaves the classes alone, so unit tests can run meanwhile.
 package() {
-  build_step package -P '!lint' -Denforcer.skip -Dmaven.resources.skip -Dmaven.main.skip -Dmaven.test.skip verify
+  build_step package -P '!lint' -Denforcer.skip -Dmaven.resources.skip -Dprotobuf.skip -Dmaven.main.skip -Dmaven.test.skip verify
   # The build is reproducible, so its files have a fixed, old date. Other scripts would take them for stale, and build again.
   [ "$build" = no ] || touch -c "$root/daemon/target/heliograph/lib"
 }

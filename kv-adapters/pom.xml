@@ -146,7 +146,6 @@
     <dependency>
       <groupId>com.google.protobuf</groupId>
       <artifactId>protobuf-java</artifactId>
-      <version>${protobuf.version}</version>
     </dependency>
     <!-- The Kubernetes client, with the two API groups that the store uses -->
     <dependency>

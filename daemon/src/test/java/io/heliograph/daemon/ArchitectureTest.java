@@ -16,6 +16,7 @@ import static org.assertj.core.api.Assertions.contentOf;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.Dependency;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
@@ -223,6 +224,29 @@ class ArchitectureTest {
                 .resideInAnyPackage(
                         "java.time..", "java.nio.file..", "java.nio.channels..", "java.net..", "org.slf4j.."));
         holdDeterministic(deterministic);
+    }
+
+    /** Another version may word these differently, or have other defaults, and must still compute the same state. */
+    @Test
+    void when_commands_are_applied_then_without_sentences_and_default_settings() throws IOException {
+        hold(in(ROOT + "fsm")
+                .should()
+                .accessTargetWhere(JavaAccess.Predicates.target(
+                        nameMatching("text|message|explanation|cooldownAfterAbortMillis|DEFAULT"))));
+        Pattern twoWords = Pattern.compile("^[^\"*/]*\"[^\"]*[a-z] [a-z]");
+        try (Stream<Path> files = Files.walk(Path.of("..", "raft-fsm", "src", "main", "java"))) {
+            assertThat(files)
+                    .filteredOn(
+                            file -> file.getFileName()
+                                    .toString()
+                                    .matches(
+                                            "(\\w+Commands|Publisher|Results|(Role|Server|Master)State|Reparent|Rebuild)\\.java"))
+                    .hasSizeGreaterThan(10)
+                    .allSatisfy(file -> assertThat(Files.readString(file)
+                                    .replaceAll("(?s)throw new .*?\\);", "")
+                                    .lines())
+                            .noneMatch(twoWords.asPredicate()));
+        }
     }
 
     @Test

@@ -19,65 +19,52 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Command {
 
-    /**
-     * Types of command, with their numbers in the log. Numbers are never reused. A new type needs a
-     * {@link FormatLevel}.
-     */
+    /** The types of command, for exhaustive switches. */
     enum Type {
-        BARRIER(1, Barrier.class),
-        SET_MASTER(2, SetMaster.class),
-        SUBMIT_MASTERS(3, SubmitMasters.class),
-        REMOVE_CLUSTER(4, RemoveCluster.class),
-        PUT_ENTRY(5, PutEntry.class),
-        RAISE_EPOCH(6, RaiseEpoch.class),
-        DELETE_ENTRY(7, DeleteEntry.class),
-        DELETE_CLUSTER(8, DeleteCluster.class),
-        ATTRIBUTED(9, Attributed.class),
-        SET_ALIAS(10, SetAlias.class),
-        BEGIN_GROUP(12, BeginGroup.class),
-        RAISE_LEVEL(14, RaiseLevel.class),
-
-        SET_DETECTED_MASTER(18, SetDetectedMaster.class),
-        BLANK_MASTER(19, BlankMaster.class),
-        SET_KNOWN(20, SetKnown.class),
-        CREATE_TOKEN(21, CreateToken.class),
-        REVOKE_TOKEN(22, RevokeToken.class),
-        RECORD_NOTIFIED(24, RecordNotified.class),
-        BEGIN_REPARENT(25, BeginReparent.class),
-        PROMOTE_MASTER(26, PromoteMaster.class),
-
-        PAUSE(30, Pause.class),
-        ADD_CLUSTER(32, AddCluster.class),
-        CONFIGURE_CLUSTER(33, ConfigureCluster.class),
-        ACKNOWLEDGE(34, Acknowledge.class),
-
-        ADVANCE_REPARENT(36, AdvanceReparent.class),
-        ABORT_REPARENT(37, AbortReparent.class),
-
-        KEEP_MASTER(45, KeepMaster.class),
-        DECLARE_CLUSTER(46, DeclareCluster.class),
-        SET_ROLE_STATE(47, SetRoleState.class),
-        REJOIN(48, Rejoin.class),
-        DECLARE_STOPPED(49, DeclareStopped.class),
-        RELEASE_FAILOVERS(50, ReleaseFailovers.class),
-        RECORD_LOSS(51, RecordLoss.class),
-        BEGIN_REBUILD(52, BeginRebuild.class),
-        ABORT_REBUILD(53, AbortRebuild.class),
-        BATCH(54, Batch.class);
+        BARRIER(Barrier.class),
+        SET_MASTER(SetMaster.class),
+        SUBMIT_MASTERS(SubmitMasters.class),
+        REMOVE_CLUSTER(RemoveCluster.class),
+        PUT_ENTRY(PutEntry.class),
+        RAISE_EPOCH(RaiseEpoch.class),
+        DELETE_ENTRY(DeleteEntry.class),
+        DELETE_CLUSTER(DeleteCluster.class),
+        ATTRIBUTED(Attributed.class),
+        SET_ALIAS(SetAlias.class),
+        BEGIN_GROUP(BeginGroup.class),
+        RAISE_LEVEL(RaiseLevel.class),
+        SET_DETECTED_MASTER(SetDetectedMaster.class),
+        BLANK_MASTER(BlankMaster.class),
+        SET_KNOWN(SetKnown.class),
+        CREATE_TOKEN(CreateToken.class),
+        REVOKE_TOKEN(RevokeToken.class),
+        RECORD_NOTIFIED(RecordNotified.class),
+        BEGIN_REPARENT(BeginReparent.class),
+        PROMOTE_MASTER(PromoteMaster.class),
+        PAUSE(Pause.class),
+        ADD_CLUSTER(AddCluster.class),
+        CONFIGURE_CLUSTER(ConfigureCluster.class),
+        ACKNOWLEDGE(Acknowledge.class),
+        ADVANCE_REPARENT(AdvanceReparent.class),
+        ABORT_REPARENT(AbortReparent.class),
+        KEEP_MASTER(KeepMaster.class),
+        DECLARE_CLUSTER(DeclareCluster.class),
+        SET_ROLE_STATE(SetRoleState.class),
+        REJOIN(Rejoin.class),
+        DECLARE_STOPPED(DeclareStopped.class),
+        RELEASE_FAILOVERS(ReleaseFailovers.class),
+        RECORD_LOSS(RecordLoss.class),
+        BEGIN_REBUILD(BeginRebuild.class),
+        ABORT_REBUILD(AbortRebuild.class),
+        BATCH(Batch.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
                 Arrays.stream(values()).collect(Collectors.toMap(type -> type.command, type -> type));
 
-        private final int wireId;
         private final Class<? extends Command> command;
 
-        Type(int wireId, Class<? extends Command> command) {
-            this.wireId = wireId;
+        Type(Class<? extends Command> command) {
             this.command = command;
-        }
-
-        public int wireId() {
-            return wireId;
         }
     }
 
@@ -227,9 +214,15 @@ public sealed interface Command {
      * @param hasOldMasterReturned whether the old master is back read-only, and the candidate has everything that it
      *     has. Then an automatic failover needs no protection, and ignores the cooldown, as if it kept the old master
      * @param steps for the timeline
+     * @param cooldownMillis the cooldown that begins if an automatic failover changes the master; 0 for none
      */
     record PromoteMaster(
-            long reparent, SetMaster command, RoleState roles, boolean hasOldMasterReturned, List<Step> steps)
+            long reparent,
+            SetMaster command,
+            RoleState roles,
+            boolean hasOldMasterReturned,
+            List<Step> steps,
+            long cooldownMillis)
             implements Command {
         public PromoteMaster {
             steps = List.copyOf(steps);
@@ -257,8 +250,10 @@ public sealed interface Command {
      * @param expected the command is rejected if another reparent is running, or this one in another phase; null skips
      *     the check
      * @param decidedAt time on the proposing node, in milliseconds since 1970
+     * @param cooldownMillis the length of that cooldown
      */
-    record AbortReparent(String alias, @Nullable Expected expected, long decidedAt) implements Command {
+    record AbortReparent(String alias, @Nullable Expected expected, long decidedAt, long cooldownMillis)
+            implements Command {
 
         /** The reparent that the operator has seen in a dry run. The effect of an abort depends on its phase. */
         public record Expected(long id, Reparent.Phase phase) {}

@@ -27,20 +27,10 @@ public record FailoverPolicy(
 
     public static final FailoverPolicy NONE = manual(List.of());
 
-    /** Who starts a failover, with its number in the log. */
+    /** Who starts a failover. */
     public enum Mode {
-        MANUAL(1),
-        AUTOMATIC(2);
-
-        private final int wireId;
-
-        Mode(int wireId) {
-            this.wireId = wireId;
-        }
-
-        int wireId() {
-            return wireId;
-        }
+        MANUAL,
+        AUTOMATIC
     }
 
     /**
@@ -59,6 +49,11 @@ public record FailoverPolicy(
          */
         public long effectiveStallTimeoutMillis() {
             return Math.max(delayMillis, stallTimeoutMillis);
+        }
+
+        /** A short cooldown would start an aborted failover again while the operator repairs the cluster. */
+        public long cooldownAfterAbortMillis() {
+            return Math.max(cooldownMillis, DEFAULT.cooldownMillis);
         }
     }
 

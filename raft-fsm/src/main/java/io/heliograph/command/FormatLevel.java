@@ -1,5 +1,8 @@
 package io.heliograph.command;
 
+import com.google.protobuf.Descriptors.EnumValueDescriptor;
+import com.google.protobuf.Message;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -24,19 +27,38 @@ public final class FormatLevel {
      * The formats that one version of Heliograph can read.
      *
      * @param highest its highest level
-     * @param introducedAt the level of each command type that {@link #FIRST} does not have
+     * @param introducedAt the level of each field and enum value that {@link #FIRST} does not have, by its full name,
+     *     such as {@code heliograph.log.Pause.reason}. A command type is a field of the message {@code Command}
      */
-    public record Support(int highest, Map<Command.Type, Integer> introducedAt) {
+    public record Support(int highest, Map<String, Integer> introducedAt) {
 
         public Support {
             introducedAt = Map.copyOf(introducedAt);
         }
 
-        /** Returns the level that a group needs before this command may be appended. */
+        /**
+         * Returns the level that a group needs before this command may be appended. Only the fields that it uses count.
+         */
         public int levelOf(Command command) {
-            return command instanceof Command.Attributed attributed
-                    ? levelOf(attributed.command())
-                    : introducedAt.getOrDefault(command.type(), FIRST);
+            return introducedAt.isEmpty() ? FIRST : levelOfValue(CommandCodec.toMessage(command));
+        }
+
+        private int levelOfValue(Object value) {
+            if (value instanceof Message message) {
+                return message.getAllFields().entrySet().stream()
+                        .mapToInt(field ->
+                                Math.max(levelOfName(field.getKey().getFullName()), levelOfValue(field.getValue())))
+                        .max()
+                        .orElse(FIRST);
+            } else if (value instanceof List<?> items) {
+                return items.stream().mapToInt(this::levelOfValue).max().orElse(FIRST);
+            }
+            return value instanceof EnumValueDescriptor constant ? levelOfName(constant.getFullName()) : FIRST;
+        }
+
+        /** Returns the level that has introduced a field or an enum value. */
+        public int levelOfName(String fullName) {
+            return introducedAt.getOrDefault(fullName, FIRST);
         }
     }
 }

@@ -25,20 +25,10 @@ public record Monitoring(
     /** Largest number of servers of one cluster. */
     public static final int MAX_SERVERS = 50;
 
-    /** Type of database, with its number in the log. */
+    /** Type of database. */
     public enum Kind {
-        MYSQL(1),
-        POSTGRESQL(2);
-
-        private final int wireId;
-
-        Kind(int wireId) {
-            this.wireId = wireId;
-        }
-
-        int wireId() {
-            return wireId;
-        }
+        MYSQL,
+        POSTGRESQL
     }
 
     /**

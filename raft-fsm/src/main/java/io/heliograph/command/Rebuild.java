@@ -26,30 +26,20 @@ public record Rebuild(
         @Nullable Wait waitingFor,
         List<Step> timeline) {
 
-    /** In order. Each value has a fixed number in the log. */
+    /** In order. */
     public enum Phase {
         /** The server stops receiving, and leaves the semi-sync set. */
-        PREPARING(1),
+        PREPARING,
         /** Its errant transactions are saved. */
-        SAVING(2),
+        SAVING,
         /** Its data is erased and replaced. */
-        COPYING(3),
+        COPYING,
         /** The copy is complete, and the server has yet to respond with it. */
-        RESTARTING(4),
-        CATCHING_UP(5),
-        COMPLETED(6),
-        FAILED(7),
-        ABORTED(8);
-
-        private final int wireId;
-
-        Phase(int wireId) {
-            this.wireId = wireId;
-        }
-
-        int wireId() {
-            return wireId;
-        }
+        RESTARTING,
+        CATCHING_UP,
+        COMPLETED,
+        FAILED,
+        ABORTED;
 
         /** The name in kebab case, as in the API. */
         public String text() {
@@ -57,22 +47,12 @@ public record Rebuild(
         }
     }
 
-    /** What makes the copy. Each value has a fixed number in the log. */
+    /** What makes the copy. */
     public enum Method {
         /** MySQL manual, "The Clone Plugin". */
-        CLONE(1),
+        CLONE,
         /** The program in {@code hooks.rebuild}. */
-        HOOK(2);
-
-        private final int wireId;
-
-        Method(int wireId) {
-            this.wireId = wireId;
-        }
-
-        int wireId() {
-            return wireId;
-        }
+        HOOK;
 
         /** The name in the API. */
         public String text() {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *     a rollback or an abort before the promotion
  * @param earlierMasters the masters that unfinished previous reparents have replaced, newest first. They may return
  *     writable, and servers may still replicate from them
- * @param reason for the history; after a rollback, its cause
+ * @param reason for the history; after a rollback, its cause. Empty after an abort that kept the old master
  * @param by the caller; may be empty
  * @param timeline oldest first; at most {@value #MAX_STEPS} steps
  */
@@ -40,57 +40,37 @@ public record Reparent(
      */
     public static final int MAX_STEPS = 100;
 
-    /** Type of operation, with its number in the log. */
+    /** Type of operation. */
     public enum Kind {
         /** Planned: the old master is reachable, and no data is lost. */
-        SWITCHOVER(1),
+        SWITCHOVER,
         /** The operator has declared the old master dead. No transaction of a reachable replica is lost. */
-        MANUAL_FAILOVER(2),
+        MANUAL_FAILOVER,
         /** The nodes consider the old master dead. Applications may still reach it. */
-        AUTOMATIC_FAILOVER(3),
+        AUTOMATIC_FAILOVER,
         /** As {@link #MANUAL_FAILOVER}, but the operator accepts the loss of whatever the candidate lacks. */
-        FORCED_FAILOVER(4),
+        FORCED_FAILOVER,
         /** As {@link #SWITCHOVER}, but the pre-failover hook cannot veto. */
-        FORCED_SWITCHOVER(5);
-
-        private final int wireId;
-
-        Kind(int wireId) {
-            this.wireId = wireId;
-        }
+        FORCED_SWITCHOVER;
 
         public boolean isFailover() {
             return this != SWITCHOVER && this != FORCED_SWITCHOVER;
         }
-
-        int wireId() {
-            return wireId;
-        }
     }
 
-    /** Phase of a reparent, in order, with its number in the log. */
+    /** Phase of a reparent, in order. */
     public enum Phase {
         /** No server of the cluster may be made writable. */
-        DEMOTING(1),
+        DEMOTING,
         /** The published master may be made writable, and no other server. */
-        PROMOTING(2),
+        PROMOTING,
         /** The promotion is finished, and is never repeated. The other servers become replicas of the new master. */
-        REPOINTING(4),
+        REPOINTING,
         /**
          * The reachable servers have been repointed, or the operator has aborted the reparent. {@link RoleState} has
          * what remains to do.
          */
-        DONE(3);
-
-        private final int wireId;
-
-        Phase(int wireId) {
-            this.wireId = wireId;
-        }
-
-        int wireId() {
-            return wireId;
-        }
+        DONE
     }
 
     /**
@@ -124,41 +104,31 @@ public record Reparent(
         }
     }
 
-    /** Something that stays true for the rest of a reparent, with its number in the log. */
+    /** Something that stays true for the rest of a reparent. */
     public enum Fact {
         /** A node has the pre-failover hook, so that a leader without it must not continue. */
-        NEEDS_PRE_FAILOVER(1),
-        PRE_FAILOVER_SUCCEEDED(2),
+        NEEDS_PRE_FAILOVER,
+        PRE_FAILOVER_SUCCEEDED,
         /** As {@link #NEEDS_PRE_FAILOVER}, for the fence hook. */
-        NEEDS_FENCE(3),
+        NEEDS_FENCE,
         /** The fence hook has stopped or isolated the old master. */
-        FENCE_SUCCEEDED(4),
+        FENCE_SUCCEEDED,
         /** This lossless failover is beyond the {@link FailoverLimit}, and does not run the fence hook. */
-        SKIPS_FENCE(5),
+        SKIPS_FENCE,
         /** The operator has asked that no hook run. */
-        SKIPS_HOOKS(6),
+        SKIPS_HOOKS,
         /**
          * The leader may have changed a server, or started the fence hook. Until then, a pause ends an automatic
          * failover.
          */
-        UNDER_WAY(7),
+        UNDER_WAY,
         /**
          * It began with a reachable, read-only master, and was not counted towards the limit. If that master dies,
          * another failover replaces it.
          */
-        REPROMOTION(8),
+        REPROMOTION,
         /** The operator has forced a failover to a replica that could not apply its relay log at that time. */
-        DISCARDS_RELAY_LOG(9);
-
-        private final int wireId;
-
-        Fact(int wireId) {
-            this.wireId = wireId;
-        }
-
-        int wireId() {
-            return wireId;
-        }
+        DISCARDS_RELAY_LOG
     }
 
     /**
@@ -219,6 +189,13 @@ public record Reparent(
 
     public boolean isFailover() {
         return kind.isFailover();
+    }
+
+    /** The reason for the operator to read. It also covers an abort. The state machine never calls this. */
+    public String explanation() {
+        return reason.isEmpty()
+                ? Step.first(Step.Type.ABORTED, timeline).map(Step::text).orElse("")
+                : reason;
     }
 
     public boolean has(Fact fact) {

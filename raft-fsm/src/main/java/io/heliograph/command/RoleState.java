@@ -30,32 +30,22 @@ public record RoleState(long version, Protection protection, MasterState master,
 
     public static final RoleState NONE = new RoleState(0, Protection.UNPROTECTED, MasterState.INITIAL, Map.of());
 
-    /** Whether an automatic failover may rely on semi-sync ACKs. Each value has a fixed number in the log. */
+    /** Whether an automatic failover may rely on semi-sync ACKs. */
     public enum Protection {
         /**
          * It may not. The leader works towards {@link #PROTECTED}. Also the value for a cluster without lossless
          * automatic failover.
          */
-        UNPROTECTED(1),
+        UNPROTECTED,
         /** The master's commits wait for ACKs, and enough semi-sync replicas have every earlier commit. */
-        PROTECTED(2),
+        PROTECTED,
         /** Too few replicas send ACKs. Only in this state may the leader turn semi-sync off on the master. */
-        COMMITTING_ALONE(3),
+        COMMITTING_ALONE,
         /**
          * The leader makes the master read-only, disconnects the clients whose commits hang, and makes it writable
          * again.
          */
-        RELEASING_COMMITS(4);
-
-        private final int wireId;
-
-        Protection(int wireId) {
-            this.wireId = wireId;
-        }
-
-        int wireId() {
-            return wireId;
-        }
+        RELEASING_COMMITS
     }
 
     public RoleState {
@@ -217,10 +207,10 @@ public record RoleState(long version, Protection protection, MasterState master,
     }
 
     /** For a command that has no time of its own. */
-    private RoleState withAbortedRebuild(HostPort server, String cause) {
+    private RoleState withAbortedRebuild(HostPort server, Step.Event cause) {
         return runningRebuild(server)
                 .map(rebuild ->
-                        withEndedRebuild(server, new Step(rebuild.lastStep().time(), Step.Type.ABORTED, cause)))
+                        withEndedRebuild(server, Step.of(rebuild.lastStep().time(), cause, "")))
                 .orElse(this);
     }
 
@@ -267,8 +257,8 @@ public record RoleState(long version, Protection protection, MasterState master,
         RoleState next = NONE.withMasterState(
                 its -> its.withDurable(master.isDurable()).withSemiSyncLeftOn(master.isSemiSyncLeftOn()));
         for (HostPort server : servers.keySet()) {
-            ServerState old = withAbortedRebuild(server, "aborted, because the group was restored")
-                    .of(server);
+            ServerState old =
+                    withAbortedRebuild(server, Step.Event.ABORTED_BY_RESTORE).of(server);
             // since the snapshot, an incomplete server may have been rebuilt and written to
             Verdict verdict = old.isIncomplete()
                     ? new Verdict.Diverged(
@@ -316,7 +306,7 @@ public record RoleState(long version, Protection protection, MasterState master,
      * old master as a source. Servers that remember the new master enter the set again. The cluster is not protected.
      */
     public RoleState withMaster(HostPort old, HostPort promoted) {
-        Rebuild rebuild = withAbortedRebuild(promoted, "aborted, because the server was published as the master")
+        Rebuild rebuild = withAbortedRebuild(promoted, Step.Event.ABORTED_BY_PUBLICATION)
                 .of(promoted)
                 .rebuild();
         return withEach(servers.keySet(), its -> underNewMaster(its, old, promoted))

@@ -7,8 +7,6 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the log records about one server. It is part of the {@link RoleState}. Immutable.
  * {@code docs/design/server-state.md} has the diagram of its lifecycle.
- *
- * <p>The log stores the ordinals of the enums, so new values go last.
  */
 public record ServerState(
         Identity identity,

@@ -7,56 +7,48 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One event in the timeline of a switchover, failover or rebuild.
  *
  * @param time in milliseconds since 1970, by the clock of the node that recorded it; for display only
- * @param text one line for the operator; cut after {@value Command#MAX_REASON} characters
+ * @param event null unless the state machine has added this step
+ * @param detail the argument of the event, or else the whole text; cut after {@value Command#MAX_REASON} characters
  */
-public record Step(long time, Type type, String text) {
+public record Step(long time, Type type, @Nullable Event event, String detail) {
 
-    /** With its number in the log. */
+    /** See {@code docs/reference/timeline.md}. */
     public enum Type {
         /**
          * Applications could no longer write: the first failed probe of a dead master, or the demotion of a live one.
          */
-        WRITES_STOPPED(1),
-        STARTED(2),
-        HOOK(3),
-        FENCED(4),
+        WRITES_STOPPED,
+        STARTED,
+        HOOK,
+        FENCED,
         /** The text gives the reason for the choice. */
-        CANDIDATE_CHOSEN(5),
-        DATA_LOSS(6),
-        PUBLISHED(7),
+        CANDIDATE_CHOSEN,
+        DATA_LOSS,
+        PUBLISHED,
         /** The master is writable. Its commits may still wait for a semi-sync replica. */
-        PROMOTED(8),
-        REPOINTED(9),
+        PROMOTED,
+        REPOINTED,
         /** The reparent has had to wait. Only {@link Reparent.Progress#waitingFor} says whether it still does. */
-        BLOCKED(10),
-        ABORTED(11),
-        COMPLETED(12),
+        BLOCKED,
+        ABORTED,
+        COMPLETED,
         /** Instead of {@link #FENCED}, if nothing proves that the old master has stopped accepting writes. */
-        NOT_FENCED(13),
+        NOT_FENCED,
         /** A rebuild has saved errant transactions. The text names the file. */
-        SAVED(14),
-        COPYING(15),
-        COPIED(16),
-        FAILED(17),
+        SAVED,
+        COPYING,
+        COPIED,
+        FAILED,
         /** The promoted master can commit: it has its semi-sync replicas, or needs none. */
-        WRITES_RESUMED(18),
+        WRITES_RESUMED,
         /** Instead of {@link #WRITES_STOPPED}, if writes stopped at an unknown earlier time. */
-        WRITES_ALREADY_STOPPED(19);
-
-        private final int wireId;
-
-        Type(int wireId) {
-            this.wireId = wireId;
-        }
-
-        int wireId() {
-            return wireId;
-        }
+        WRITES_ALREADY_STOPPED;
 
         /** The name in kebab case, as in the API. */
         public String text() {
@@ -64,8 +56,55 @@ public record Step(long time, Type type, String text) {
         }
     }
 
+    /** The steps that the state machine adds. Their wording is not stored, so that it can change between versions. */
+    public enum Event {
+        /** The argument is the server. */
+        MASTER_PUBLISHED(Type.PUBLISHED),
+        FENCE_SKIPPED(Type.HOOK),
+        /** The argument is the caller, or empty. */
+        REBUILD_STARTED(Type.STARTED),
+        /** The argument is the caller, or empty. */
+        ABORTED_BY_CALLER(Type.ABORTED),
+        ABORTED_BY_PAUSE(Type.ABORTED),
+        ABORTED_BY_RESTORE(Type.ABORTED),
+        ABORTED_BY_PUBLICATION(Type.ABORTED);
+
+        private final Type type;
+
+        Event(Type type) {
+            this.type = type;
+        }
+    }
+
     public Step {
-        text = text.substring(0, Math.min(text.length(), Command.MAX_REASON));
+        detail = detail.substring(0, Math.min(detail.length(), Command.MAX_REASON));
+    }
+
+    /** A step in the words of the node that proposes it. */
+    public Step(long time, Type type, String text) {
+        this(time, type, null, text);
+    }
+
+    /** A step of the state machine. The argument is empty if the event has none. */
+    public static Step of(long time, Event event, String argument) {
+        return new Step(time, event.type, event, argument);
+    }
+
+    /** One line for the operator. The state machine never calls this. */
+    public String text() {
+        if (event == null) {
+            return detail;
+        }
+        String caller = detail.isEmpty() ? "the operator" : detail;
+        return switch (event) {
+            case MASTER_PUBLISHED -> detail + " is published as the master";
+            case FENCE_SKIPPED -> "fence skipped: the group's failover limit is reached, and semi-sync fences the old master";
+            case REBUILD_STARTED -> "rebuild started by " + caller;
+            case ABORTED_BY_CALLER -> "aborted by " + caller;
+            case ABORTED_BY_PAUSE -> "stopped by a pause, before it had changed anything";
+            case ABORTED_BY_RESTORE -> "aborted, because the group was restored";
+            case ABORTED_BY_PUBLICATION -> "aborted, because the server was published as the master";
+        };
     }
 
     /**

@@ -49,7 +49,7 @@ public sealed interface Verdict {
         }
     }
 
-    /** Why a server has diverged. The log stores the ordinal, so new values go last. */
+    /** Why a server has diverged. */
     enum Cause {
         ERRANT_TRANSACTIONS,
         /** It lacks transactions that have its own id, and a replica skips those. */

@@ -1,10 +1,8 @@
 package io.heliograph.fsm;
 
-import static io.heliograph.fsm.Results.concurrentChange;
 import static io.heliograph.fsm.Results.outOfService;
 import static io.heliograph.fsm.Results.rejectDuringSwitchover;
 import static io.heliograph.fsm.Results.unchanged;
-import static io.heliograph.fsm.Results.unknownCluster;
 import static io.heliograph.fsm.Results.withoutKeys;
 
 import io.heliograph.command.ClusterSettings;
@@ -18,8 +16,6 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.RoleState;
 import io.heliograph.fsm.CommandResult.Done;
-import io.heliograph.fsm.CommandResult.Reason;
-import io.heliograph.fsm.CommandResult.Refused;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.net.HostPort;
@@ -56,7 +52,7 @@ final class ClusterCommands {
     CommandResult configure(ReplicatedState now, long index, ConfigureCluster command) {
         RegisteredCluster cluster = now.clusters().get(command.alias()).orElse(null);
         if (cluster == null) {
-            return unknownCluster(command.alias());
+            return new Refused.UnknownCluster(command.alias());
         }
         ClusterSettings current = cluster.settings().orElse(null);
         ClusterSettings next = command.next();
@@ -65,7 +61,7 @@ final class ClusterCommands {
         }
         if (!Objects.equals(current, command.expected())
                 || !cluster.master().address().equals(command.master())) {
-            return concurrentChange(command.alias());
+            return new Refused.ClusterChanged(command.alias());
         }
         Optional<Refused> switchover = rejectDuringSwitchover(cluster);
         if (switchover.isPresent()) {
@@ -162,7 +158,7 @@ final class ClusterCommands {
             ReplicatedState now, String alias, Function<RegisteredCluster, CommandResult> change) {
         RegisteredCluster cluster = now.clusters().get(alias).orElse(null);
         if (cluster == null) {
-            return unknownCluster(alias);
+            return new Refused.UnknownCluster(alias);
         }
         Optional<Refused> switchover = rejectDuringSwitchover(cluster);
         return switchover.isPresent() ? switchover.get() : change.apply(cluster);
@@ -178,7 +174,7 @@ final class ClusterCommands {
             return outOfService(cluster, recipient.get());
         }
         if (now.clusters().get(command.to()).isPresent()) {
-            return new Refused(Reason.KEY_IN_USE, "the alias '" + command.to() + "' is that of another cluster", null);
+            return new Refused.AliasInUse(command.to());
         }
         Revision revision = Revision.of(now.epoch(), index);
         List<String> heads = new ArrayList<>();
@@ -230,7 +226,7 @@ final class ClusterCommands {
         Optional<RegisteredCluster> known =
                 now.clusters().get(alias).filter(cluster -> cluster.monitoring().isPresent());
         if (known.isEmpty()) {
-            return unknownCluster(alias);
+            return new Refused.UnknownCluster(alias);
         }
         RegisteredCluster next = change.apply(known.get());
         now.clusters().put(next);

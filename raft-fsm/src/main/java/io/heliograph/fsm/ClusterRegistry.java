@@ -45,7 +45,8 @@ public final class ClusterRegistry {
 
     private final NavigableSet<String> waiting = new ConcurrentSkipListSet<>();
 
-    private final PartsHash<RegisteredCluster> hash = new PartsHash<>(SnapshotCodec::writeCluster);
+    /** The sum of the hashes of all clusters. Guarded by the lock of the state machine. */
+    private long hash;
 
     public Optional<RegisteredCluster> get(String alias) {
         return Optional.ofNullable(lookup.get(alias));
@@ -175,7 +176,7 @@ public final class ClusterRegistry {
 
     /** Returns a hash over all clusters. */
     long hash() {
-        return hash.value();
+        return hash;
     }
 
     private static List<String> addressesOf(@Nullable RegisteredCluster cluster) {
@@ -194,10 +195,10 @@ public final class ClusterRegistry {
                 .filter(address -> !current.contains(address))
                 .forEach(addresses::remove);
         if (before != null) {
-            hash.remove(before);
+            hash -= Snapshot.hash(before);
         }
         if (after != null) {
-            hash.add(after);
+            hash += Snapshot.hash(after);
         }
         updateServerIndex(alias, serversOf(before), serversOf(after));
     }

@@ -2,12 +2,10 @@ package io.heliograph.fsm;
 
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
-import io.heliograph.net.HostPort;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** Result of applying a command. */
-public sealed interface CommandResult {
+public sealed interface CommandResult permits CommandResult.Done, Refused {
 
     /**
      * The command was applied.
@@ -29,44 +27,25 @@ public sealed interface CommandResult {
         }
     }
 
-    /**
-     * The command was rejected and changed nothing.
-     *
-     * @param message one line for the operator
-     * @param actual current master for {@link Reason#UNEXPECTED_MASTER} and {@link Reason#OLD_GENERATION}, otherwise
-     *     null
-     */
-    record Refused(Reason reason, String message, @Nullable HostPort actual) implements CommandResult {}
-
-    /** Reasons for a rejection, with their numbers in {@link ResultCodec}. */
+    /** Reasons for a rejection. */
     enum Reason {
         /** No cluster has this alias. */
-        UNKNOWN_CLUSTER(1),
+        UNKNOWN_CLUSTER,
         /** The current master is not the expected one. */
-        UNEXPECTED_MASTER(2),
+        UNEXPECTED_MASTER,
         /** The key belongs to a cluster. */
-        KEY_IN_USE(3),
+        KEY_IN_USE,
         /** The key does not exist. */
-        UNKNOWN_KEY(4),
+        UNKNOWN_KEY,
         /** The cluster got its master with a higher generation. */
-        OLD_GENERATION(5),
+        OLD_GENERATION,
         /** There is a token of this name, or there are too many. */
-        TOKEN_REFUSED(6),
+        TOKEN_REFUSED,
         /** There is no token of this name. */
-        UNKNOWN_TOKEN(7),
+        UNKNOWN_TOKEN,
         /** The cluster has changed since the command was proposed. */
-        CONCURRENT_CHANGE(8),
+        CONCURRENT_CHANGE,
         /** The server is being rebuilt, or is incomplete. */
-        OUT_OF_SERVICE(9);
-
-        private final int wireId;
-
-        Reason(int wireId) {
-            this.wireId = wireId;
-        }
-
-        int wireId() {
-            return wireId;
-        }
+        OUT_OF_SERVICE
     }
 }

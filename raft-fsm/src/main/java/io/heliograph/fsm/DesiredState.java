@@ -37,7 +37,8 @@ public final class DesiredState {
             new TreeSet<>(Comparator.comparing(WriteSet::revision).thenComparing(WriteSet::head));
 
     private final AtomicLong characters = new AtomicLong();
-    private final PartsHash<WriteSet> hash = new PartsHash<>(SnapshotCodec::writeSet);
+    /** The sum of the hashes of all write sets. Guarded by the lock of the state machine. */
+    private long hash;
 
     /** See {@link #inherited(String)}. The state machine changes an entry after its write set. */
     final NavigableMap<String, Revision> inherited = new ConcurrentSkipListMap<>();
@@ -90,7 +91,7 @@ public final class DesiredState {
 
     /** Changes with any write set. */
     long hash() {
-        return hash.value();
+        return hash;
     }
 
     private static long charactersOf(WriteSet set) {
@@ -101,12 +102,12 @@ public final class DesiredState {
 
     private void entered(WriteSet set) {
         characters.addAndGet(charactersOf(set));
-        hash.add(set);
+        hash += Snapshot.hash(set);
     }
 
     private void left(WriteSet set) {
         characters.addAndGet(-charactersOf(set));
-        hash.remove(set);
+        hash -= Snapshot.hash(set);
     }
 
     /** Returns the write set with this head, even if it is a deletion. */

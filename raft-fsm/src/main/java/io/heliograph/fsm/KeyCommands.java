@@ -3,8 +3,6 @@ package io.heliograph.fsm;
 import io.heliograph.command.Command.DeleteEntry;
 import io.heliograph.command.Command.PutEntry;
 import io.heliograph.fsm.CommandResult.Done;
-import io.heliograph.fsm.CommandResult.Reason;
-import io.heliograph.fsm.CommandResult.Refused;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
@@ -24,11 +22,7 @@ final class KeyCommands {
         Entry entry = command.entry();
         Optional<WriteSet> owner = now.desired().owning(entry.key());
         if (owner.isPresent() && owner.get().entries().size() > 1) {
-            return new Refused(
-                    Reason.KEY_IN_USE,
-                    "key '" + entry.key() + "' is one of the keys of '"
-                            + owner.get().head() + "', which change only together",
-                    null);
+            return new Refused.PartialWrite(entry.key(), owner.get().head());
         }
         if (owner.isPresent() && owner.get().entries().get(0).equals(entry)) {
             return new Done(owner.get().revision(), false, List.of(entry));
@@ -47,22 +41,13 @@ final class KeyCommands {
         }
         Optional<WriteSet> owner = now.desired().owning(key);
         if (owner.isEmpty()) {
-            return new Refused(Reason.UNKNOWN_KEY, "there is no key '" + key + "'", null);
+            return new Refused.UnknownKey(key);
         }
         String head = owner.get().head();
         Optional<RegisteredCluster> cluster = now.clusters().ofHead(head);
         if (cluster.isPresent()) {
-            return new Refused(
-                    Reason.KEY_IN_USE,
-                    "key '" + key + "' belongs to the cluster '" + cluster.get().alias()
-                            + "'; delete the cluster instead",
-                    null);
+            return new Refused.KeyOfCluster(key, cluster.get().alias());
         }
-        return key.equals(head)
-                ? publisher.delete(now, index, owner.get())
-                : new Refused(
-                        Reason.KEY_IN_USE,
-                        "key '" + key + "' is one of the keys of '" + head + "'; delete '" + head + "' instead",
-                        null);
+        return key.equals(head) ? publisher.delete(now, index, owner.get()) : new Refused.PartialDeletion(key, head);
     }
 }

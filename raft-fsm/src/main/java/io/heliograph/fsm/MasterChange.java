@@ -40,25 +40,15 @@ public record MasterChange(
         return new MasterChange(alias, kind, from, to, reason, revision, decidedAt, by, timeline, measured);
     }
 
-    /** How the master was changed, with its number in snapshots. */
+    /** How the master was changed. */
     public enum Kind {
         /** An operator or a tool named the new master. */
-        PUBLISHED(1),
+        PUBLISHED,
         /** The nodes detected a promotion that Heliograph did not perform. */
-        DETECTED(2),
-        SWITCHOVER(3),
+        DETECTED,
+        SWITCHOVER,
         /** Manual or automatic. */
-        FAILOVER(4);
-
-        private final int wireId;
-
-        Kind(int wireId) {
-            this.wireId = wireId;
-        }
-
-        int wireId() {
-            return wireId;
-        }
+        FAILOVER;
 
         /** Name in the API, in metrics and in notifications. */
         public String text() {

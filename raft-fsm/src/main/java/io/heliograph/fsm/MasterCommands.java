@@ -3,7 +3,6 @@ package io.heliograph.fsm;
 import static io.heliograph.fsm.Results.outOfService;
 import static io.heliograph.fsm.Results.rejectDuringSwitchover;
 import static io.heliograph.fsm.Results.unchanged;
-import static io.heliograph.fsm.Results.unknownCluster;
 import static io.heliograph.fsm.Results.withoutKeys;
 
 import io.heliograph.command.Command.AliasedMaster;
@@ -15,8 +14,6 @@ import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.command.Master;
 import io.heliograph.command.Reparent;
 import io.heliograph.fsm.CommandResult.Done;
-import io.heliograph.fsm.CommandResult.Reason;
-import io.heliograph.fsm.CommandResult.Refused;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
@@ -40,7 +37,7 @@ final class MasterCommands {
         boolean isAwaited =
                 command.expected() == null && now.clusters().waiting().contains(command.alias());
         if (known.isEmpty() && !command.register() && !isAwaited) {
-            return unknownCluster(command.alias());
+            return new Refused.UnknownCluster(command.alias());
         }
         if (known.isPresent()) {
             RegisteredCluster cluster = known.get();
@@ -48,20 +45,12 @@ final class MasterCommands {
             boolean isSame = actual.address().equals(command.master().address());
             boolean isLate = isSame ? generation < cluster.generation() : generation <= cluster.generation();
             if (generation > 0 && isLate) {
-                return new Refused(
-                        Reason.OLD_GENERATION,
-                        "'" + command.alias() + "' already got a master of generation " + cluster.generation()
-                                + "; its master is " + actual.address(),
-                        actual.address());
+                return new Refused.OldGeneration(command.alias(), cluster.generation(), actual.address());
             }
             // a tool may repeat its call, or call after an operator has published the same master
             boolean isDone = generation > 0 && isSame;
             if (!isDone && command.expected() != null && !command.expected().equals(actual.address())) {
-                return new Refused(
-                        Reason.UNEXPECTED_MASTER,
-                        "the master of '" + command.alias() + "' is " + actual.address() + ", not "
-                                + command.expected(),
-                        actual.address());
+                return new Refused.UnexpectedMaster(command.alias(), actual.address(), command.expected());
             }
             Optional<Refused> switchover = isSame ? Optional.empty() : rejectDuringSwitchover(cluster);
             if (switchover.isPresent()) {

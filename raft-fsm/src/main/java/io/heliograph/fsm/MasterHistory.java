@@ -96,7 +96,7 @@ public final class MasterHistory {
         int chars = 0;
         for (int i = next.size() - 1; i >= 0; i--) {
             for (Step step : next.get(i).timeline()) {
-                chars += step.text().length();
+                chars += step.detail().length();
             }
             if (chars > MAX_TIMELINE_CHARS) {
                 next.set(i, next.get(i).with(List.of()));

@@ -1,7 +1,6 @@
 package io.heliograph.fsm;
 
 import io.heliograph.command.Command.SetMaster;
-import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Reparent;
 import io.heliograph.fsm.CommandResult.Done;
@@ -89,7 +88,7 @@ final class Publisher {
                 known.flatMap(RegisteredCluster::monitoring)
                         .map(monitoring -> isChange ? monitoring.withoutLastReplicas() : monitoring)
                         .orElse(null),
-                known.map(RegisteredCluster::policy).orElse(FailoverPolicy.NONE),
+                known.map(RegisteredCluster::policyOrNull).orElse(null),
                 reparent,
                 known.map(RegisteredCluster::restrictions).orElse(FailoverRestrictions.NONE));
         if (isChange) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param revision revision of its write set
  * @param generation the highest generation that came with a master; 0 for none
  * @param monitoringOrNull its servers; null for an unmonitored cluster
- * @param policy whether it fails over automatically
+ * @param policyOrNull null for an unmonitored cluster, so that the state contains no default of this version
  * @param reparentOrNull the running or last switchover or failover; null if another master was published since
  * @param restrictions pauses, maintenance and cooldown
  */
@@ -37,9 +37,14 @@ public record RegisteredCluster(
         Revision revision,
         long generation,
         @Nullable Monitoring monitoringOrNull,
-        FailoverPolicy policy,
+        @Nullable FailoverPolicy policyOrNull,
         @Nullable Reparent reparentOrNull,
         FailoverRestrictions restrictions) {
+
+    /** Whether it fails over automatically; {@link FailoverPolicy#NONE} for an unmonitored cluster. */
+    public FailoverPolicy policy() {
+        return policyOrNull == null ? FailoverPolicy.NONE : policyOrNull;
+    }
 
     public Optional<Monitoring> monitoring() {
         return Optional.ofNullable(monitoringOrNull);
@@ -52,7 +57,7 @@ public record RegisteredCluster(
 
     /** Returns what the operator has configured; empty for an unmonitored cluster. */
     public Optional<ClusterSettings> settings() {
-        return monitoring().map(each -> new ClusterSettings(each.kind(), each.servers(), policy, each.placement()));
+        return monitoring().map(each -> new ClusterSettings(each.kind(), each.servers(), policy(), each.placement()));
     }
 
     /** Returns the head key of its write set. */
@@ -77,7 +82,7 @@ public record RegisteredCluster(
 
     /** Whether the leader manages its servers: automatic failover is on, a reparent is running, or work is pending. */
     public boolean needsReconciling() {
-        return isReparenting() || policy.isAutomatic() || roles().hasPendingWork();
+        return isReparenting() || policy().isAutomatic() || roles().hasPendingWork();
     }
 
     /**
@@ -85,8 +90,8 @@ public record RegisteredCluster(
      * unless it is lossless.
      */
     public SemiSync semiSync() {
-        SemiSync wanted = policy.semiSync();
-        return !policy.isLossless()
+        SemiSync wanted = policy().semiSync();
+        return !policy().isLossless()
                 ? SemiSync.NONE
                 : new SemiSync(
                         Stream.concat(Stream.of(master.address()), roles().semiSyncSet().stream())
@@ -141,14 +146,23 @@ public record RegisteredCluster(
                 nextRevision,
                 generation,
                 monitoringOrNull,
-                policy,
+                policyOrNull,
                 reparentOrNull,
                 restrictions);
     }
 
     RegisteredCluster withGeneration(long next) {
         return new RegisteredCluster(
-                alias, name, prefix, master, revision, next, monitoringOrNull, policy, reparentOrNull, restrictions);
+                alias,
+                name,
+                prefix,
+                master,
+                revision,
+                next,
+                monitoringOrNull,
+                policyOrNull,
+                reparentOrNull,
+                restrictions);
     }
 
     /** Null also drops the policy, the last reparent and all pauses; a cooldown stays. */
@@ -161,7 +175,7 @@ public record RegisteredCluster(
                 revision,
                 generation,
                 next,
-                next == null ? FailoverPolicy.NONE : policy,
+                next == null ? null : policyOrNull,
                 next == null ? null : reparentOrNull,
                 next == null
                         ? FailoverRestrictions.NONE.withCooldownUntil(restrictions.cooldownUntil())
@@ -184,11 +198,20 @@ public record RegisteredCluster(
 
     RegisteredCluster withReparent(@Nullable Reparent next) {
         return new RegisteredCluster(
-                alias, name, prefix, master, revision, generation, monitoringOrNull, policy, next, restrictions);
+                alias, name, prefix, master, revision, generation, monitoringOrNull, policyOrNull, next, restrictions);
     }
 
     RegisteredCluster withRestrictions(FailoverRestrictions next) {
         return new RegisteredCluster(
-                alias, name, prefix, master, revision, generation, monitoringOrNull, policy, reparentOrNull, next);
+                alias,
+                name,
+                prefix,
+                master,
+                revision,
+                generation,
+                monitoringOrNull,
+                policyOrNull,
+                reparentOrNull,
+                next);
     }
 }

@@ -1,9 +1,6 @@
 package io.heliograph.fsm;
 
-import static io.heliograph.fsm.Results.callerOrOperator;
-import static io.heliograph.fsm.Results.concurrentChange;
 import static io.heliograph.fsm.Results.rejectDuringSwitchover;
-import static io.heliograph.fsm.Results.unknownCluster;
 import static io.heliograph.fsm.Results.withoutKeys;
 
 import io.heliograph.command.Command.AbortReparent;
@@ -14,7 +11,6 @@ import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.Command.ReleaseFailovers;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.FailoverLimit;
-import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Monitoring;
@@ -24,8 +20,6 @@ import io.heliograph.command.RoleState;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
 import io.heliograph.fsm.CommandResult.Done;
-import io.heliograph.fsm.CommandResult.Reason;
-import io.heliograph.fsm.CommandResult.Refused;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.List;
@@ -48,7 +42,7 @@ final class ReparentCommands {
                 .filter(cluster ->
                         cluster.monitoring().isPresent() && cluster.revision().value() == command.revision());
         if (known.isEmpty()) {
-            return concurrentChange(command.alias());
+            return new Refused.ClusterChanged(command.alias());
         }
         // a blocked failover may be started again, but a switchover must end first
         Optional<Refused> switchover = rejectDuringSwitchover(known.get());
@@ -73,7 +67,7 @@ final class ReparentCommands {
         if (!isAllowed
                 || !isOfMonitoredMaster
                 || (limit != null && now.recentFailovers().holds(known.get(), limit, command.decidedAt()))) {
-            return concurrentChange(command.alias());
+            return new Refused.ClusterChanged(command.alias());
         }
         Reparent started = reparent.with(List.of(new Step(command.decidedAt(), Step.Type.STARTED, reparent.reason())));
         RegisteredCluster cluster = begin(
@@ -99,13 +93,7 @@ final class ReparentCommands {
         } else if (failover.has(Fact.NEEDS_FENCE) && recent.allowsOptionalFence(limit, time)) {
             now.setRecentFailovers(recent.withLossless(limit, time));
         } else if (failover.has(Fact.NEEDS_FENCE)) {
-            return failover.with(Fact.SKIPS_FENCE)
-                    .with(
-                            List.of(
-                                    new Step(
-                                            time,
-                                            Step.Type.HOOK,
-                                            "fence skipped: the group's failover limit is reached, and semi-sync fences the old master")));
+            return failover.with(Fact.SKIPS_FENCE).with(List.of(Step.of(time, Step.Event.FENCE_SKIPPED, "")));
         }
         return failover;
     }
@@ -160,12 +148,12 @@ final class ReparentCommands {
         }
         if (next.kind() == Reparent.Kind.AUTOMATIC_FAILOVER && !next.to().equals(next.from())) {
             if (isRestricted(cluster, next, command.hasOldMasterReturned(), set.decidedAt())) {
-                return concurrentChange(set.alias());
+                return new Refused.ClusterChanged(set.alias());
             }
-            cluster = startCooldown(
-                    cluster, set.decidedAt(), cluster.policy().timing().cooldownMillis());
+            cluster = startCooldown(cluster, set.decidedAt(), command.cooldownMillis());
         }
-        Step published = new Step(set.decidedAt(), Step.Type.PUBLISHED, next.to() + " is published as the master");
+        Step published =
+                Step.of(set.decidedAt(), Step.Event.MASTER_PUBLISHED, next.to().toString());
         Done done = publisher.publishNewMaster(
                 now,
                 index,
@@ -238,35 +226,29 @@ final class ReparentCommands {
     CommandResult abortReparent(ReplicatedState now, AbortReparent command, String by) {
         RegisteredCluster cluster = running(now, command.alias()).orElse(null);
         if (cluster == null) {
-            return now.clusters().get(command.alias()).isEmpty() ? unknownCluster(command.alias()) : withoutKeys(false);
+            return now.clusters().get(command.alias()).isEmpty()
+                    ? new Refused.UnknownCluster(command.alias())
+                    : withoutKeys(false);
         }
         Reparent current = reparentOf(cluster);
         if (command.expected() != null
                 && !command.expected().equals(new AbortReparent.Expected(current.id(), current.phase()))) {
-            return new Refused(
-                    Reason.CONCURRENT_CHANGE,
-                    "nothing was aborted: the switchover or failover of '" + command.alias()
-                            + "' has advanced since the dry run, or another one has begun",
-                    null);
+            return new Refused.ReparentAdvanced(command.alias());
         }
-        String reason = "aborted by " + callerOrOperator(by);
-        Reparent aborted = current.with(List.of(new Step(command.decidedAt(), Step.Type.ABORTED, reason)));
+        Reparent aborted = current.with(List.of(Step.of(command.decidedAt(), Step.Event.ABORTED_BY_CALLER, by)));
         if (cluster.isDemoting()) {
-            aborted = aborted.promoting(aborted.from(), reason);
+            aborted = aborted.promoting(aborted.from(), "");
         }
         boolean rollsBack = cluster.isDemoting() && !aborted.isFailover();
         boolean wouldRestart =
                 cluster.policy().isAutomatic() && !rollsBack && aborted.phase() == Reparent.Phase.PROMOTING;
-        // a short cooldown would start the aborted failover again while the operator repairs the cluster
-        long cooldown =
-                Math.max(cluster.policy().timing().cooldownMillis(), FailoverPolicy.Timing.DEFAULT.cooldownMillis());
         RegisteredCluster next = cluster.withRoles(
                 rollsBack
                         ? cluster.roles().withMasterState(its -> its.withEventsToEnable(true))
                         : cluster.roles().withoutRepointing());
         record(
                 now,
-                wouldRestart ? startCooldown(next, command.decidedAt(), cooldown) : next,
+                wouldRestart ? startCooldown(next, command.decidedAt(), command.cooldownMillis()) : next,
                 rollsBack ? aborted : aborted.in(Reparent.Phase.DONE));
         return withoutKeys(true);
     }
@@ -326,8 +308,8 @@ final class ReparentCommands {
 
     /** Starts no cooldown: if the master is still dead after the pause, a new failover begins. */
     private static RegisteredCluster stopped(RegisteredCluster cluster, Pause pause) {
-        String reason = "stopped by a pause, before it had changed anything";
-        Reparent failover = reparentOf(cluster).with(List.of(new Step(pause.decidedAt(), Step.Type.ABORTED, reason)));
-        return cluster.withReparent(failover.promoting(failover.from(), reason).in(Reparent.Phase.DONE));
+        Reparent failover =
+                reparentOf(cluster).with(List.of(Step.of(pause.decidedAt(), Step.Event.ABORTED_BY_PAUSE, "")));
+        return cluster.withReparent(failover.promoting(failover.from(), "").in(Reparent.Phase.DONE));
     }
 }

@@ -1,9 +1,6 @@
 package io.heliograph.fsm;
 
-import static io.heliograph.fsm.Results.callerOrOperator;
-import static io.heliograph.fsm.Results.concurrentChange;
 import static io.heliograph.fsm.Results.outOfService;
-import static io.heliograph.fsm.Results.unknownCluster;
 import static io.heliograph.fsm.Results.withoutKeys;
 
 import io.heliograph.command.Command.AbortRebuild;
@@ -67,7 +64,7 @@ final class ServerCommands {
     static CommandResult beginRebuild(ReplicatedState now, BeginRebuild command, String by) {
         RegisteredCluster cluster = now.clusters().get(command.alias()).orElse(null);
         if (cluster == null || cluster.monitoring().isEmpty()) {
-            return unknownCluster(command.alias());
+            return new Refused.UnknownCluster(command.alias());
         }
         HostPort server = command.server();
         HostPort donor = command.plan().donor();
@@ -82,9 +79,9 @@ final class ServerCommands {
                 || roles.recipientOf(donor).isPresent()
                 || roles.recipientOf(server).isPresent();
         if (!isCurrent || isBusy || server.equals(command.master()) || server.equals(donor)) {
-            return concurrentChange(command.alias());
+            return new Refused.ClusterChanged(command.alias());
         }
-        Step started = new Step(command.decidedAt(), Step.Type.STARTED, "rebuild started by " + callerOrOperator(by));
+        Step started = Step.of(command.decidedAt(), Step.Event.REBUILD_STARTED, by);
         return ClusterCommands.updateMonitored(
                 now,
                 command.alias(),
@@ -92,7 +89,7 @@ final class ServerCommands {
     }
 
     static CommandResult abortRebuild(ReplicatedState now, AbortRebuild command, String by) {
-        Step aborted = new Step(command.decidedAt(), Step.Type.ABORTED, "aborted by " + callerOrOperator(by));
+        Step aborted = Step.of(command.decidedAt(), Step.Event.ABORTED_BY_CALLER, by);
         return ClusterCommands.updateMonitored(
                 now,
                 command.alias(),
@@ -114,7 +111,7 @@ final class ServerCommands {
                                 .isPresent())
                 .isPresent();
         return isOutdated
-                ? concurrentChange(command.alias())
+                ? new Refused.ClusterChanged(command.alias())
                 : ClusterCommands.updateMonitored(
                         now,
                         command.alias(),

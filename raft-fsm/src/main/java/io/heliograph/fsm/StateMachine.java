@@ -42,9 +42,11 @@ import io.heliograph.command.FormatLevel;
 import io.heliograph.command.RoleState;
 import io.heliograph.fsm.CommandResult.Done;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies committed commands to the {@link ReplicatedState}. It decodes each command, and dispatches it to the class
@@ -54,6 +56,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
  *
  * The new state depends only on the old state, the command and its index: no clock, no randomness, no I/O, no iteration
  * over unsorted maps.
+ *
+ * <p>It is also the same in every version. So applying a command composes no sentence, and reads no default: those
+ * come with the command. The checks here only order concurrent commands. {@code RecordedLogsTest} enforces this.
  *
  * <h2>Threads</h2>
  *
@@ -83,6 +88,7 @@ public final class StateMachine {
             Command.Type.DECLARE_STOPPED,
             Command.Type.ACKNOWLEDGE);
 
+    private final String groupName;
     private final SnapshotCodec snapshots;
     private final StateListener listener;
     private final Publisher publisher;
@@ -93,7 +99,9 @@ public final class StateMachine {
     private final GroupCommands groups;
     private final List<Runnable> changeListeners = new CopyOnWriteArrayList<>();
 
-    private final StateDigest digest = new StateDigest();
+    /** Cached until the state changes; null if it has not been computed since. */
+    private @Nullable String digest;
+
     private volatile ReplicatedState state = new ReplicatedState(ReplicatedState.FIRST_EPOCH, 0);
 
     /**
@@ -110,7 +118,7 @@ public final class StateMachine {
      * @param highestLevel the highest {@link FormatLevel} that it accepts in a log or snapshot
      */
     public StateMachine(String groupName, StateListener listener, int highestLevel) {
-
+        this.groupName = groupName;
         this.snapshots = new SnapshotCodec(groupName, highestLevel);
         this.listener = listener;
         this.publisher = new Publisher(listener);
@@ -158,6 +166,7 @@ public final class StateMachine {
             results.add(ResultCodec.encode(result));
         }
         now.applied(index);
+        digest = null;
         publisher.announceNewMasters();
         if (isConfigured) {
             listener.configurationChanged(index);
@@ -259,12 +268,16 @@ public final class StateMachine {
      */
     public synchronized void restore(byte[] bytes) {
         state = snapshots.decode(bytes);
+        digest = null;
         listener.restored();
         changeListeners.forEach(Runnable::run);
     }
 
     /** Returns the last index and a hash of the state as {@code index:hash}, to compare nodes. */
     public synchronized String digest() {
-        return digest.of(state, snapshots);
+        if (digest == null) {
+            digest = state.lastIndex() + ":" + HexFormat.of().toHexDigits(Snapshot.hash(groupName, state));
+        }
+        return digest;
     }
 }

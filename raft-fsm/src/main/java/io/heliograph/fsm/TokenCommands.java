@@ -4,8 +4,6 @@ import static io.heliograph.fsm.Results.withoutKeys;
 
 import io.heliograph.command.AccessToken;
 import io.heliograph.command.Command.RevokeToken;
-import io.heliograph.fsm.CommandResult.Reason;
-import io.heliograph.fsm.CommandResult.Refused;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -25,19 +23,13 @@ final class TokenCommands {
                     && known.role().equals(token.role())
                     && known.clusters().equals(token.clusters())
                     && (known.expiresAt() == 0) == (token.expiresAt() == 0);
-            return isSame
-                    ? withoutKeys(false)
-                    : new Refused(
-                            Reason.TOKEN_REFUSED,
-                            "there is a token '" + token.name() + "'; revoke it first, or choose another name",
-                            null);
+            return isSame ? withoutKeys(false) : new Refused.TokenExists(token.name());
         }
         if (next.size() >= AccessTokens.MAX) {
             next.values().removeIf(each -> each.isExpired(token.createdAt()));
         }
         if (next.size() >= AccessTokens.MAX) {
-            return new Refused(
-                    Reason.TOKEN_REFUSED, "there are " + AccessTokens.MAX + " tokens; revoke some first", null);
+            return new Refused.TooManyTokens(AccessTokens.MAX);
         }
         next.put(token.name(), token);
         now.setTokens(new AccessTokens(next, now.tokens().revoked()));
@@ -49,15 +41,11 @@ final class TokenCommands {
         Set<String> revoked = new HashSet<>(now.tokens().revoked());
         boolean mayBeLastAdmin = !command.otherAdmins().isEmpty();
         if (mayBeLastAdmin && revoked.containsAll(command.otherAdmins())) {
-            return new Refused(
-                    Reason.TOKEN_REFUSED,
-                    "'" + command.name()
-                            + "' is the only token that can always create others; create another one first",
-                    null);
+            return new Refused.LastAdminToken(command.name());
         }
         AccessToken known = next.remove(command.name());
         if (known == null && command.fileHashes().isEmpty()) {
-            return new Refused(Reason.UNKNOWN_TOKEN, "there is no token '" + command.name() + "'", null);
+            return new Refused.UnknownToken(command.name());
         }
         if (known != null && mayBeLastAdmin) {
             // the commands that revoke the other administrators name this one by its hash

@@ -3,13 +3,20 @@ package io.heliograph.command;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.Message;
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.WireFormat;
 import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.SubmitMasters;
+import io.heliograph.format.CommandsProto;
 import io.heliograph.kv.Entry;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import net.jqwik.api.Arbitrary;
@@ -24,16 +31,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 class CommandCodecTest {
 
-    private static final Set<Integer> WIRE_IDS =
-            Arrays.stream(Command.Type.values()).map(Command.Type::wireId).collect(Collectors.toSet());
-
     @Test
-    void when_a_command_type_is_added_then_it_needs_golden_bytes_and_a_generator() {
+    void when_a_command_type_is_added_then_it_needs_an_example_and_a_generator() {
         Set<Class<?>> types = Set.of(Command.class.getPermittedSubclasses());
         assertThat(Commands.byType().keySet()).containsExactlyInAnyOrderElementsOf(classes(types));
-        assertThat(Commands.examples().values().stream().map(Object::getClass).collect(Collectors.toSet()))
+        assertThat(Commands.examples().stream().map(Object::getClass).collect(Collectors.toSet()))
                 .containsExactlyInAnyOrderElementsOf(types);
-        assertThat(Commands.examples().values().stream().map(Command::type).distinct())
+        assertThat(Commands.examples().stream().map(Command::type).distinct())
                 .containsExactlyInAnyOrder(Command.Type.values());
     }
 
@@ -43,64 +47,10 @@ class CommandCodecTest {
                 .toList();
     }
 
-    @Test
-    void when_wire_ids_are_compared_then_they_are_the_released_ones() {
-        assertThat(Arrays.stream(Command.Type.values()).map(type -> type + "=" + type.wireId()))
-                .containsExactly(
-                        "BARRIER=1",
-                        "SET_MASTER=2",
-                        "SUBMIT_MASTERS=3",
-                        "REMOVE_CLUSTER=4",
-                        "PUT_ENTRY=5",
-                        "RAISE_EPOCH=6",
-                        "DELETE_ENTRY=7",
-                        "DELETE_CLUSTER=8",
-                        "ATTRIBUTED=9",
-                        "SET_ALIAS=10",
-                        "BEGIN_GROUP=12",
-                        "RAISE_LEVEL=14",
-                        "SET_DETECTED_MASTER=18",
-                        "BLANK_MASTER=19",
-                        "SET_KNOWN=20",
-                        "CREATE_TOKEN=21",
-                        "REVOKE_TOKEN=22",
-                        "RECORD_NOTIFIED=24",
-                        "BEGIN_REPARENT=25",
-                        "PROMOTE_MASTER=26",
-                        "PAUSE=30",
-                        "ADD_CLUSTER=32",
-                        "CONFIGURE_CLUSTER=33",
-                        "ACKNOWLEDGE=34",
-                        "ADVANCE_REPARENT=36",
-                        "ABORT_REPARENT=37",
-                        "KEEP_MASTER=45",
-                        "DECLARE_CLUSTER=46",
-                        "SET_ROLE_STATE=47",
-                        "REJOIN=48",
-                        "DECLARE_STOPPED=49",
-                        "RELEASE_FAILOVERS=50",
-                        "RECORD_LOSS=51",
-                        "BEGIN_REBUILD=52",
-                        "ABORT_REBUILD=53",
-                        "BATCH=54");
-    }
-
-    static Stream<String> examples() {
-        return Commands.examples().keySet().stream();
-    }
-
     @ParameterizedTest
-    @MethodSource("examples")
-    void when_golden_bytes_are_decoded_then_the_command_is_unchanged(String name) {
-        assertThat(CommandCodec.decode(Golden.bytes(name)))
-                .isEqualTo(Commands.examples().get(name));
-    }
-
-    @ParameterizedTest
-    @MethodSource("examples")
-    void when_a_command_is_encoded_then_it_has_the_golden_bytes(String name) {
-        byte[] bytes = CommandCodec.encode(Commands.examples().get(name));
-        assertThat(HexFormat.of().formatHex(bytes)).isEqualTo(HexFormat.of().formatHex(Golden.bytes(name)));
+    @MethodSource("io.heliograph.command.Commands#examples")
+    void when_an_example_is_encoded_and_decoded_then_it_is_equal(Command command) {
+        assertThat(CommandCodec.decode(CommandCodec.encode(command))).isEqualTo(command);
     }
 
     @Provide
@@ -122,17 +72,6 @@ class CommandCodecTest {
         }
     }
 
-    @Property(tries = 200)
-    void when_there_are_extra_bytes_then_decoding_fails(
-            @ForAll("commands") Command command, @ForAll @Size(min = 1, max = 9) byte[] more) {
-        byte[] bytes = CommandCodec.encode(command);
-        byte[] longer = Arrays.copyOf(bytes, bytes.length + more.length);
-        System.arraycopy(more, 0, longer, bytes.length, more.length);
-        assertThatThrownBy(() -> CommandCodec.decode(longer))
-                .isInstanceOf(UndecodableCommandException.class)
-                .hasMessageContaining("extra bytes");
-    }
-
     @Property(tries = 2000)
     void when_bytes_are_changed_then_decoding_gives_a_valid_command_or_fails(
             @ForAll("commands") Command command,
@@ -145,23 +84,24 @@ class CommandCodecTest {
 
     @Test
     void when_attributed_commands_are_nested_deeply_then_decoding_fails() {
-        byte[] bytes = new byte[300_002];
-        bytes[0] = 1;
-        for (int at = 1; at + 6 < bytes.length; at += 6) {
-            bytes[at] = 9;
-            bytes[at + 4] = 1;
-            bytes[at + 5] = 'a';
+        CommandsProto.Command nested = CommandsProto.Command.getDefaultInstance();
+        for (int depth = 0; depth < 300; depth++) {
+            nested = CommandsProto.Command.newBuilder()
+                    .setAttributed(
+                            CommandsProto.Attributed.newBuilder().setBy("a").setCommand(nested))
+                    .build();
         }
+        byte[] bytes = nested.toByteArray();
         assertThatThrownBy(() -> CommandCodec.decode(bytes)).isInstanceOf(UndecodableCommandException.class);
     }
 
     @Property(tries = 2000)
     void when_bytes_are_random_then_decoding_gives_a_valid_command_or_fails(
-            @ForAll @Size(max = 60) byte[] random, @ForAll @IntRange(min = 0, max = 13) int type) {
+            @ForAll @Size(max = 60) byte[] random, @ForAll @IntRange(min = 1, max = 15) int type) {
         byte[] bytes = new byte[random.length + 2];
         System.arraycopy(random, 0, bytes, 2, random.length);
-        bytes[0] = 1;
-        bytes[1] = (byte) type;
+        bytes[0] = (byte) (type << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
+        bytes[1] = (byte) random.length;
         assertValidOrUndecodable(bytes);
         assertValidOrUndecodable(random);
     }
@@ -175,49 +115,72 @@ class CommandCodecTest {
         }
     }
 
-    @Test
-    void when_the_version_is_unknown_then_the_error_names_it() {
-        for (int version = 0; version <= 255; version++) {
-            byte[] bytes = {(byte) version, 1};
-            if (version == 1) {
-                assertThat(CommandCodec.decode(bytes)).isEqualTo(new Command.Barrier());
-            } else {
-                assertThatThrownBy(() -> CommandCodec.decode(bytes))
+    @ParameterizedTest
+    @MethodSource("io.heliograph.command.Commands#examples")
+    void when_any_part_of_a_command_is_from_a_newer_version_then_none_of_it_is_decoded(Command command) {
+        assertThat(newerVariants(CommandCodec.toMessage(command)))
+                .hasSizeGreaterThan(1)
+                .allSatisfy(newer -> assertThatThrownBy(() -> CommandCodec.decode(newer.toByteArray()))
                         .isInstanceOf(UndecodableCommandException.class)
-                        .hasMessageContaining("unknown command format " + (bytes[0] & 0xff) + ",");
-            }
+                        .hasMessageMatching("unknown (field|value) 999 of \\w+; run a newer version of heliograph"));
+    }
+
+    /** Copies of the message, each with one unknown field or enum value, at every place where there can be one. */
+    private static List<Message> newerVariants(Message message) {
+        List<Message> variants = new ArrayList<>();
+        if (!message.getDescriptorForType().getOptions().getMapEntry()) {
+            variants.add(message.toBuilder()
+                    .setUnknownFields(UnknownFieldSet.newBuilder()
+                            .mergeVarintField(999, 1)
+                            .build())
+                    .build());
         }
+        message.getAllFields().forEach((field, value) -> {
+            Object first = field.isRepeated() ? message.getRepeatedField(field, 0) : value;
+            List<?> replacements =
+                    switch (field.getJavaType()) {
+                        case MESSAGE -> newerVariants((Message) first);
+                        case ENUM -> List.of(field.getEnumType().findValueByNumberCreatingIfUnknown(999));
+                        default -> List.of();
+                    };
+            replacements.forEach(each -> variants.add(message.toBuilder()
+                    .setField(field, field.isRepeated() ? List.of(each) : each)
+                    .build()));
+        });
+        return variants;
     }
 
     @Test
-    void when_the_type_is_unknown_then_the_error_names_it() {
-        for (int type = 0; type <= 255; type++) {
-            byte[] bytes = {1, (byte) type};
-            if (!WIRE_IDS.contains(type)) {
-                assertThatThrownBy(() -> CommandCodec.decode(bytes))
-                        .isInstanceOf(UndecodableCommandException.class)
-                        .hasMessageContaining("unknown command type " + (bytes[1] & 0xff));
-            }
-        }
+    void when_a_field_or_an_enum_value_is_new_then_only_the_commands_that_use_it_need_its_level() {
+        FormatLevel.Support next = new FormatLevel.Support(
+                3, Map.of("heliograph.log.Pause.reason", 2, "heliograph.log.StepType.STEP_TYPE_SAVED", 3));
+        Function<Step.Type, Command> batchWith = type -> new Command.Batch(List.of(new Command.AdvanceReparent(
+                "orders", 1, Reparent.Phase.DONE, Reparent.Progress.NONE, List.of(new Step(1, type, "")))));
+
+        assertThat(next.levelOf(new Command.Pause("", null, 2, 1, ""))).isEqualTo(1);
+        assertThat(next.levelOf(new Command.Attributed("alice", new Command.Pause("", null, 2, 1, "upgrade"))))
+                .isEqualTo(2);
+        assertThat(next.levelOf(batchWith.apply(Step.Type.HOOK))).isEqualTo(1);
+        assertThat(next.levelOf(batchWith.apply(Step.Type.SAVED))).isEqualTo(3);
     }
 
     @Test
     void when_a_string_is_not_utf_8_then_decoding_fails() {
-        byte[] bytes = HexFormat.of().parseHex("0104" + "00000002" + "c328");
+        byte[] bytes = CommandCodec.encode(new Command.RemoveCluster("ab"));
+        bytes[bytes.length - 2] = (byte) 0xc3;
         assertThatThrownBy(() -> CommandCodec.decode(bytes))
                 .isInstanceOf(UndecodableCommandException.class)
-                .hasMessageContaining("not UTF-8");
+                .hasMessageContaining("invalid UTF-8");
     }
 
     @Test
     void when_a_length_is_too_large_then_no_memory_is_allocated_for_it() {
-        for (String length : List.of("7fffffff", "ffffffff", "80000000")) {
-            byte[] string = HexFormat.of().parseHex("0104" + length + "61");
-            byte[] list = HexFormat.of().parseHex("0103" + "0000000161" + length);
-            assertThatThrownBy(() -> CommandCodec.decode(string)).isInstanceOf(UndecodableCommandException.class);
-            assertThatThrownBy(() -> CommandCodec.decode(list))
+        for (String length : List.of("ffffffff07", "ffffffff0f", "8080808008")) {
+            byte[] bytes =
+                    HexFormat.of().parseHex("1207" + "0a" + length + "61"); // the caller of an attributed command
+            assertThatThrownBy(() -> CommandCodec.decode(bytes))
                     .isInstanceOf(UndecodableCommandException.class)
-                    .hasMessageContaining("masters in one command");
+                    .hasMessageStartingWith("damaged command");
         }
     }
 

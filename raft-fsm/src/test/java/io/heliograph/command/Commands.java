@@ -37,11 +37,11 @@ import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
@@ -122,103 +122,69 @@ final class Commands {
 
     private Commands() {}
 
-    /** At least one example of each type, by the name of its golden file. */
-    static Map<String, Command> examples() {
-        Map<String, Command> examples = new TreeMap<>();
-        examples.put("command-barrier", new Barrier());
-        examples.put(
-                "command-set-master",
-                new SetMaster("orders", "mysql/master", IPV4, null, true, "", 1_700_000_000_000L, 0));
-        examples.put(
-                "command-set-master-expected",
-                new SetMaster("größe", "mysql/master", IPV6, IPV4.address(), false, "db1 is dead: ☠", -1, 7));
-        examples.put("command-raise-level", new RaiseLevel(2));
+    /** At least one example of each type. */
+    static List<Command> examples() {
+        List<Command> examples = new ArrayList<>();
+        examples.add(new Barrier());
+        examples.add(new SetMaster("orders", "mysql/master", IPV4, null, true, "", 1_700_000_000_000L, 0));
+        examples.add(new SetMaster("größe", "mysql/master", IPV6, IPV4.address(), false, "db1 is dead: ☠", -1, 7));
+        examples.add(new RaiseLevel(2));
         List<HostPort> servers = List.of(IPV4.address(), IPV6.address());
-        examples.put(
-                "command-add-cluster",
-                new AddCluster(
-                        new SetMaster("orders", "mysql/master", IPV4, null, true, "", 1_700_000_000_000L, 0), null));
-        examples.put(
-                "command-configure-cluster",
-                new ConfigureCluster(
-                        "orders",
-                        IPV4.address(),
-                        new ClusterSettings(Monitoring.Kind.POSTGRESQL, servers),
-                        settings(servers, 5_000)));
-        examples.put("command-acknowledge", new Acknowledge("orders", IPV6.address()));
-        examples.put("command-declare-cluster", new Command.DeclareCluster("orders"));
-        examples.put(
-                "command-begin-rebuild",
-                new Command.BeginRebuild("orders", IPV4.address(), IPV6.address(), PLAN, 1_700_000_000_000L));
-        examples.put("command-abort-rebuild", new Command.AbortRebuild("orders", IPV4.address(), 1_700_000_000_000L));
-        examples.put("command-rejoin", new Command.Rejoin("orders", IPV6.address(), IPV4.address()));
-        examples.put("command-declare-stopped", new Command.DeclareStopped("orders", IPV6.address()));
-        examples.put(
-                "command-set-known",
-                new SetKnown(
-                        "orders",
-                        1_099_511_627_778L,
-                        List.of(new KnownServer(IPV4.address(), "1700000000", 12, 3, "7:1-9", "6:1-4"))));
-        examples.put(
-                "command-set-detected-master",
-                new SetDetectedMaster(
-                        new SetMaster("orders", "mysql/master", IPV4, null, false, "seen", 1_700_000_000_000L, 0),
-                        1_099_511_627_778L));
-        examples.put(
-                "command-keep-master",
-                new KeepMaster(
-                        new SetMaster("orders", "mysql/master", IPV4, null, true, "newer", 1_700_000_000_000L, 0),
-                        Revision.of(1, 2)));
-        examples.put("command-blank-master", new BlankMaster("orders", 1_099_511_627_778L, 1_700_000_000_000L));
-        examples.put(
-                "command-submit-masters",
-                new SubmitMasters(
-                        "p", List.of(new AliasedMaster("a", IPV4), new AliasedMaster("b", IPV6)), Long.MAX_VALUE));
-        examples.put("command-remove-cluster", new RemoveCluster("orders"));
-        examples.put("command-put-entry", new PutEntry(new Entry("feature/x", "on\n")));
-        examples.put("command-delete-entry", new DeleteEntry("feature/x"));
-        examples.put("command-delete-cluster", new DeleteCluster("größe"));
-        examples.put("command-raise-epoch", new RaiseEpoch(258));
-        examples.put("command-begin-group", new BeginGroup(260, 0x0123456789abcdefL));
-        examples.put("command-set-alias", new SetAlias("orders", "größe", "mysql/master", 1_700_000_000_000L));
-        examples.put("command-create-token", new CreateToken(TOKEN));
-        examples.put(
-                "command-revoke-token",
-                new RevokeToken("alice", List.of("sha256$c2FsdA$aGFzaA"), List.of("sha256$c2FsdA$b3RoZXI")));
-        examples.put("command-record-notified", new RecordNotified(1_099_511_627_778L));
-        examples.put(
-                "command-begin-reparent",
+        examples.add(new AddCluster(
+                new SetMaster("orders", "mysql/master", IPV4, null, true, "", 1_700_000_000_000L, 0), null));
+        examples.add(new ConfigureCluster(
+                "orders",
+                IPV4.address(),
+                new ClusterSettings(Monitoring.Kind.POSTGRESQL, servers),
+                settings(servers, 5_000)));
+        examples.add(new Acknowledge("orders", IPV6.address()));
+        examples.add(new Command.DeclareCluster("orders"));
+        examples.add(new Command.BeginRebuild("orders", IPV4.address(), IPV6.address(), PLAN, 1_700_000_000_000L));
+        examples.add(new Command.AbortRebuild("orders", IPV4.address(), 1_700_000_000_000L));
+        examples.add(new Command.Rejoin("orders", IPV6.address(), IPV4.address()));
+        examples.add(new Command.DeclareStopped("orders", IPV6.address()));
+        examples.add(new SetKnown(
+                "orders",
+                1_099_511_627_778L,
+                List.of(new KnownServer(IPV4.address(), "1700000000", 12, 3, "7:1-9", "6:1-4"))));
+        examples.add(new SetDetectedMaster(
+                new SetMaster("orders", "mysql/master", IPV4, null, false, "seen", 1_700_000_000_000L, 0),
+                1_099_511_627_778L));
+        examples.add(new KeepMaster(
+                new SetMaster("orders", "mysql/master", IPV4, null, true, "newer", 1_700_000_000_000L, 0),
+                Revision.of(1, 2)));
+        examples.add(new BlankMaster("orders", 1_099_511_627_778L, 1_700_000_000_000L));
+        examples.add(new SubmitMasters(
+                "p", List.of(new AliasedMaster("a", IPV4), new AliasedMaster("b", IPV6)), Long.MAX_VALUE));
+        examples.add(new RemoveCluster("orders"));
+        examples.add(new PutEntry(new Entry("feature/x", "on\n")));
+        examples.add(new DeleteEntry("feature/x"));
+        examples.add(new DeleteCluster("größe"));
+        examples.add(new RaiseEpoch(258));
+        examples.add(new BeginGroup(260, 0x0123456789abcdefL));
+        examples.add(new SetAlias("orders", "größe", "mysql/master", 1_700_000_000_000L));
+        examples.add(new CreateToken(TOKEN));
+        examples.add(new RevokeToken("alice", List.of("sha256$c2FsdA$aGFzaA"), List.of("sha256$c2FsdA$b3RoZXI")));
+        examples.add(new RecordNotified(1_099_511_627_778L));
+        examples.add(
                 new BeginReparent("orders", 1_099_511_627_778L, REPARENT, 1_700_000_000_000L, FailoverLimit.DEFAULT));
-        examples.put(
-                "command-release-failovers",
-                new Command.ReleaseFailovers(List.of("orders", "users"), 1_700_000_000_000L));
-        examples.put(
-                "command-record-loss",
-                new Command.RecordLoss("orders", 1_099_511_627_778L, new MeasuredLoss("0-1:8-9", 2, true)));
-        examples.put(
-                "command-promote-master",
-                new PromoteMaster(
-                        7,
-                        new SetMaster("orders", "mysql/master", IPV4, null, false, "", 1_700_000_000_000L, 0),
-                        ROLES,
-                        true,
-                        REPARENT.timeline()));
-        examples.put(
-                "command-advance-reparent",
-                new AdvanceReparent("orders", 7, Reparent.Phase.DONE, REPARENT.progress(), REPARENT.timeline()));
-        examples.put(
-                "command-abort-reparent",
-                new AbortReparent(
-                        "orders", new AbortReparent.Expected(7, Reparent.Phase.PROMOTING), 1_700_000_000_000L));
-        examples.put("command-set-role-state", new SetRoleState("orders", 7, ROLES));
+        examples.add(new Command.ReleaseFailovers(List.of("orders", "users"), 1_700_000_000_000L));
+        examples.add(new Command.RecordLoss("orders", 1_099_511_627_778L, new MeasuredLoss("0-1:8-9", 2, true)));
+        examples.add(new PromoteMaster(
+                7,
+                new SetMaster("orders", "mysql/master", IPV4, null, false, "", 1_700_000_000_000L, 0),
+                ROLES,
+                true,
+                REPARENT.timeline(),
+                3_600_000));
+        examples.add(new AdvanceReparent("orders", 7, Reparent.Phase.DONE, REPARENT.progress(), REPARENT.timeline()));
+        examples.add(new AbortReparent(
+                "orders", new AbortReparent.Expected(7, Reparent.Phase.PROMOTING), 1_700_000_000_000L, 3_600_000));
+        examples.add(new SetRoleState("orders", 7, ROLES));
 
-        examples.put(
-                "command-pause",
-                new Pause("orders", IPV6.address(), 1_800_000_000_000L, 1_700_000_000_000L, "upgrade"));
-        examples.put(
-                "command-batch",
-                new Command.Batch(List.of(new Command.DeclareCluster("users"), new BlankMaster("orders", 7, 9))));
-        examples.put("command-attributed", new Attributed("alice, token", new RemoveCluster("orders")));
+        examples.add(new Pause("orders", IPV6.address(), 1_800_000_000_000L, 1_700_000_000_000L, "upgrade"));
+        examples.add(new Command.Batch(List.of(new Command.DeclareCluster("users"), new BlankMaster("orders", 7, 9))));
+        examples.add(new Attributed("alice, token", new RemoveCluster("orders")));
         return examples;
     }
 
@@ -345,7 +311,8 @@ final class Commands {
                                         setMasters(),
                                         roles,
                                         Arbitraries.of(true, false),
-                                        reparents.map(Reparent::timeline))
+                                        reparents.map(Reparent::timeline),
+                                        Arbitraries.longs())
                                 .as(PromoteMaster::new)),
                 Map.entry(
                         Command.ReleaseFailovers.class,
@@ -383,6 +350,7 @@ final class Commands {
                                         reparents
                                                 .map(each -> new AbortReparent.Expected(each.id(), each.phase()))
                                                 .injectNull(0.5),
+                                        Arbitraries.longs(),
                                         Arbitraries.longs())
                                 .as(AbortReparent::new)),
                 Map.entry(

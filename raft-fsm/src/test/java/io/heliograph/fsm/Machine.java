@@ -11,11 +11,11 @@ import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Master;
 import io.heliograph.fsm.CommandResult.Done;
-import io.heliograph.fsm.CommandResult.Refused;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.net.HostPort;
+import io.heliograph.testing.LogRecorder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -35,6 +35,7 @@ final class Machine implements StateListener {
     final List<Long> configurationChanges = new ArrayList<>();
 
     final StateMachine machine;
+    private final LogRecorder recorder;
     private long index;
 
     Machine() {
@@ -43,6 +44,7 @@ final class Machine implements StateListener {
 
     Machine(int highestLevel) {
         machine = new StateMachine(CLUSTER, this, highestLevel);
+        recorder = new LogRecorder(CLUSTER, machine::digest, machine::snapshot);
     }
 
     @Override
@@ -66,6 +68,7 @@ final class Machine implements StateListener {
 
     @Override
     public void restored() {
+        recorder.restored();
         events.add("restored " + machine.state().lastIndex());
     }
 
@@ -74,7 +77,12 @@ final class Machine implements StateListener {
     }
 
     CommandResult applyAt(long at, Command command) {
-        CommandResult result = ResultCodec.decode(machine.apply(at, CommandCodec.encode(command)));
+        return ResultCodec.decode(applyAt(at, CommandCodec.encode(command)));
+    }
+
+    byte[] applyAt(long at, byte[] command) {
+        byte[] result = machine.apply(at, command);
+        recorder.applied(command);
         index = at;
         return result;
     }

@@ -42,7 +42,7 @@ class StateMachineBatchTest {
 
     private List<CommandResult> apply(Command... commands) {
         byte[] entry = CommandCodec.encode(new Command.Batch(List.of(commands)));
-        return ResultCodec.split(m.machine.apply(state().lastIndex() + 1, entry)).stream()
+        return ResultCodec.split(m.applyAt(state().lastIndex() + 1, entry)).stream()
                 .map(ResultCodec::decode)
                 .toList();
     }

@@ -3,6 +3,7 @@ package io.heliograph.fsm;
 import static io.heliograph.fsm.Machine.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.Command;
 import io.heliograph.command.Command.BeginGroup;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.fsm.CommandResult.Done;
@@ -98,5 +99,19 @@ class StateMachineEpochTest {
 
         assertThat(m.revisionOf("feature")).isEqualTo(Revision.of(7, 2));
         assertThat(m.events).isEmpty();
+    }
+
+    @Test
+    void when_stores_have_newer_masters_than_a_restored_snapshot_then_the_highest_revision_wins() {
+        Machine restored = new Machine();
+        restored.register("orders", "db1:3306");
+        restored.machine.restore(restored.machine.snapshotOfNextEpoch(7, 0, List.of()));
+
+        restored.done(new Command.KeepMaster(Machine.publish("orders", "db2:3306"), Revision.of(1, 5)));
+        restored.done(new Command.BeginGroup(3, 7));
+        restored.done(new Command.KeepMaster(Machine.publish("orders", "db4:3306"), Revision.of(1, 9)));
+        restored.done(new Command.KeepMaster(Machine.publish("orders", "db3:3306"), Revision.of(1, 7)));
+
+        assertThat(restored.value("mysql/master/orders")).isEqualTo("db4:3306");
     }
 }

@@ -76,7 +76,13 @@ class StateMachineReparentTest {
 
     private PromoteMaster promotion(long reparent, String master, boolean hasOldMasterReturned) {
         RoleState roles = cluster().roles().with(cluster().master().address(), its -> its.withRejoin(true));
-        return new PromoteMaster(reparent, Machine.publish("orders", master), roles, hasOldMasterReturned, List.of());
+        return new PromoteMaster(
+                reparent,
+                Machine.publish("orders", master),
+                roles,
+                hasOldMasterReturned,
+                List.of(),
+                cluster().policy().timing().cooldownMillis());
     }
 
     private void advance(Phase phase, Step... steps) {
@@ -107,7 +113,13 @@ class StateMachineReparentTest {
     }
 
     private boolean abort() {
-        return m.done(new Command.Attributed("bob", new Command.AbortReparent("orders", null, 2000)))
+        return m.done(new Command.Attributed(
+                        "bob",
+                        new Command.AbortReparent(
+                                "orders",
+                                null,
+                                2000,
+                                cluster().policy().timing().cooldownAfterAbortMillis())))
                 .changed();
     }
 
@@ -127,13 +139,21 @@ class StateMachineReparentTest {
 
         for (Expected outdated :
                 List.of(new Expected(running.id(), Phase.DEMOTING), new Expected(running.id() - 1, Phase.PROMOTING))) {
-            assertThat(m.refused(new Command.AbortReparent("orders", outdated, 1))
+            assertThat(m.refused(new Command.AbortReparent(
+                                    "orders",
+                                    outdated,
+                                    1,
+                                    cluster().policy().timing().cooldownAfterAbortMillis()))
                             .reason())
                     .isEqualTo(Reason.CONCURRENT_CHANGE);
         }
         assertThat(reparent()).isEqualTo(running);
 
-        m.done(new Command.AbortReparent("orders", new Expected(running.id(), Phase.PROMOTING), 1));
+        m.done(new Command.AbortReparent(
+                "orders",
+                new Expected(running.id(), Phase.PROMOTING),
+                1,
+                cluster().policy().timing().cooldownAfterAbortMillis()));
         assertThat(reparent().phase()).isEqualTo(Phase.DONE);
     }
 
@@ -147,7 +167,8 @@ class StateMachineReparentTest {
         for (Command command : List.of(
                 new Command.Pause("", null, 9000, 1000, ""),
                 new Command.Pause("orders", DB2, 8000, 1000, "why"),
-                new Command.AbortReparent("orders", null, 2000),
+                new Command.AbortReparent(
+                        "orders", null, 2000, cluster().policy().timing().cooldownAfterAbortMillis()),
                 new Command.Acknowledge("orders", null),
                 new Command.Pause("", null, 0, 3000, ""))) {
             byte[] before = m.machine.snapshot();
@@ -200,7 +221,7 @@ class StateMachineReparentTest {
         enableAutomaticFailover();
         begin(true);
 
-        assertThat(begin(kind, DB2)).isInstanceOf(CommandResult.Refused.class);
+        assertThat(begin(kind, DB2)).isInstanceOf(Refused.class);
         assertThat(begin(Kind.FORCED_FAILOVER, DB2)).isInstanceOf(CommandResult.Done.class);
     }
 
@@ -209,8 +230,8 @@ class StateMachineReparentTest {
     void when_failover_is_paused_then_nothing_begins_automatically_until_the_pause_expires(String alias) {
         enableAutomaticFailover();
         m.done(new Pause(alias, null, 6, 1, ""));
-        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Refused.class);
-        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB1)).isInstanceOf(CommandResult.Refused.class);
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(Refused.class);
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB1)).isInstanceOf(Refused.class);
         assertThat(m.value("mysql/master/orders")).isEqualTo("db1:3306");
 
         m.done(new Pause(alias, null, 5, 1, ""));
@@ -228,10 +249,10 @@ class StateMachineReparentTest {
     void when_a_server_is_in_maintenance_then_it_is_neither_replaced_nor_promoted_automatically(String server) {
         enableAutomaticFailover();
         m.done(new Pause("orders", HostPort.parse(server), 9999, 1, ""));
-        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Refused.class);
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(Refused.class);
 
         begin(Kind.AUTOMATIC_FAILOVER, DB1);
-        assertThat(m.apply(promotion(reparent().id(), "db2:3306", true))).isInstanceOf(CommandResult.Refused.class);
+        assertThat(m.apply(promotion(reparent().id(), "db2:3306", true))).isInstanceOf(Refused.class);
         assertThat(promote(reparent().id(), "db1:3306"))
                 .as("the same master again")
                 .isTrue();
@@ -266,7 +287,7 @@ class StateMachineReparentTest {
         assertThat(reparent().to()).isEqualTo(cluster().master().address()).hasToString(master);
         assertThat(m.value("mysql/master/orders")).isEqualTo(key);
         assertThat(cluster().restrictions().cooldownUntil() == 2000 + 3_600_000).isEqualTo(startsCooldown);
-        assertThat(reparent().timeline()).endsWith(new Step(2000, Step.Type.ABORTED, "aborted by bob"));
+        assertThat(reparent().timeline()).endsWith(Step.of(2000, Step.Event.ABORTED_BY_CALLER, "bob"));
         assertThat(promote(reparent().id(), "db2:3306")).isFalse();
     }
 
@@ -281,7 +302,9 @@ class StateMachineReparentTest {
                 .as("automatic failover is off")
                 .isZero();
         assertThat(abort()).isFalse();
-        assertThat(m.refused(new Command.AbortReparent("other", null, 1)).reason())
+        assertThat(m.refused(new Command.AbortReparent(
+                                "other", null, 1, cluster().policy().timing().cooldownAfterAbortMillis()))
+                        .reason())
                 .isEqualTo(Reason.UNKNOWN_CLUSTER);
     }
 
@@ -291,7 +314,7 @@ class StateMachineReparentTest {
         begin(Kind.AUTOMATIC_FAILOVER, DB2);
         abort();
 
-        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Refused.class);
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(Refused.class);
         m.done(new Command.Acknowledge("orders", null));
         assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Done.class);
     }
@@ -309,7 +332,8 @@ class StateMachineReparentTest {
                 Machine.publish("orders", "db2:3306"),
                 cluster().roles(),
                 false,
-                List.of(new Step(1100, Step.Type.CANDIDATE_CHOSEN, ""))));
+                List.of(new Step(1100, Step.Type.CANDIDATE_CHOSEN, "")),
+                cluster().policy().timing().cooldownMillis()));
         advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));
         advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));
         advance(Phase.DONE, new Step(1500, Step.Type.COMPLETED, ""));
@@ -394,10 +418,10 @@ class StateMachineReparentTest {
             Protection protection) {
         enableAutomaticFailover();
         setRoles(cluster().roles().with(protection));
-        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Refused.class);
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(Refused.class);
         begin(Kind.AUTOMATIC_FAILOVER, DB1);
 
-        assertThat(m.apply(promotion(reparent().id(), "db2:3306", false))).isInstanceOf(CommandResult.Refused.class);
+        assertThat(m.apply(promotion(reparent().id(), "db2:3306", false))).isInstanceOf(Refused.class);
         assertThat(m.done(promotion(reparent().id(), "db2:3306", true)).changed())
                 .isTrue();
     }
@@ -452,7 +476,7 @@ class StateMachineReparentTest {
         assertThat(m.machine.state().pausedUntil())
                 .as("another pause does not replace it")
                 .isEqualTo(ReplicatedState.INDEFINITELY);
-        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Refused.class);
+        assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(Refused.class);
         m.done(new Pause("", null, 0, 1, ""));
         assertThat(begin(Kind.AUTOMATIC_FAILOVER, DB2)).isInstanceOf(CommandResult.Done.class);
     }
@@ -521,7 +545,7 @@ class StateMachineReparentTest {
                         Machine.remove("orders"),
                         new Command.DeleteCluster("orders"))
                 .forEach(command -> assertThat(m.refused(command).reason()).isEqualTo(Reason.UNEXPECTED_MASTER));
-        assertThat(((CommandResult.Refused) begin(false)).reason()).isEqualTo(Reason.UNEXPECTED_MASTER);
+        assertThat(((Refused) begin(false)).reason()).isEqualTo(Reason.UNEXPECTED_MASTER);
         assertThat(m.done(new Command.SetDetectedMaster(Machine.publish("orders", "db2:3306"), revision))
                         .changed())
                 .isFalse();
@@ -692,7 +716,7 @@ class StateMachineReparentTest {
     void when_the_published_master_is_not_monitored_then_not_even_a_forced_failover_begins() {
         m.done(Machine.publish("orders", "db3:3306"));
 
-        assertThat(begin(Kind.FORCED_FAILOVER, DB2)).isInstanceOf(CommandResult.Refused.class);
+        assertThat(begin(Kind.FORCED_FAILOVER, DB2)).isInstanceOf(Refused.class);
     }
 
     // ---- the failover limit

@@ -18,7 +18,6 @@ import io.heliograph.command.CommandCodec;
 import io.heliograph.command.UndecodableCommandException;
 import io.heliograph.fsm.CommandResult.Done;
 import io.heliograph.fsm.CommandResult.Reason;
-import io.heliograph.fsm.CommandResult.Refused;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;

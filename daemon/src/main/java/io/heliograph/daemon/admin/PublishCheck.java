@@ -2,6 +2,8 @@ package io.heliograph.daemon.admin;
 
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.group.QueriesProto;
+import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.LiveController;
@@ -50,6 +52,11 @@ public final class PublishCheck {
         UNKNOWN
     }
 
+    private static final QueryFormat<Target, Finding> PROBE_QUERY = new QueryFormat<>(
+            "probe",
+            QueriesProto.ProbeRequest.getDefaultInstance(),
+            QueriesProto.ProbeResponse.getDefaultInstance()) {};
+
     private final Supplier<ReplicatedState> state;
     private final BooleanSupplier caughtUp;
     private final LiveController controller;
@@ -67,8 +74,7 @@ public final class PublishCheck {
         this.caughtUp = caughtUp;
         this.controller = controller;
         this.service = service;
-        this.query =
-                new GroupQuery<>(log, "probe", new GroupQuery.Type<>() {}, new GroupQuery.Type<>() {}, this::probe);
+        this.query = new GroupQuery<>(log, PROBE_QUERY, this::probe);
     }
 
     /**

@@ -76,7 +76,7 @@ public final class Reparents {
      */
     public static Optional<String> failure(String operation, String alias, Reparent reparent) {
         if (reparent.to().equals(reparent.from())) {
-            return Optional.of(reparent.reason());
+            return Optional.of(reparent.explanation());
         }
         return isPromoted(reparent)
                 ? Optional.empty()

@@ -1,7 +1,5 @@
 package io.heliograph.daemon.db;
 
-import com.fasterxml.jackson.annotation.JsonCreator;
-import com.fasterxml.jackson.annotation.JsonValue;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -46,7 +44,6 @@ public final class GtidSet {
     }
 
     /** Never throws: a malformed text gives an empty set. */
-    @JsonCreator
     public static GtidSet parse(String text) {
         return text.isEmpty() ? NONE : new GtidSet(text);
     }
@@ -333,7 +330,6 @@ public final class GtidSet {
 
     /** In the format of MySQL. */
     @Override
-    @JsonValue
     public String toString() {
         String known = text;
         if (known == null) {

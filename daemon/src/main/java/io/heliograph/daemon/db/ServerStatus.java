@@ -1,9 +1,7 @@
 package io.heliograph.daemon.db;
 
-import com.fasterxml.jackson.annotation.JsonAutoDetect;
-import com.fasterxml.jackson.annotation.JsonIgnore;
-import com.fasterxml.jackson.annotation.JsonInclude;
 import io.heliograph.command.RelayLog;
+import io.heliograph.format.LocalOnly;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -18,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The result of one probe of a database server: identity, GTID sets, role, replication sources and settings. Monitoring
- * and reparenting use the same query. Immutable; the nodes exchange it as JSON.
+ * and reparenting use the same query. Immutable; the nodes exchange it.
  *
  * @param id {@code server_uuid} of MySQL, {@code server_id} of MariaDB, or {@code system_identifier} of PostgreSQL,
  *     which all servers of a cluster share; empty if unknown. MariaDB's is unique only within one replication topology
@@ -44,7 +42,6 @@ import org.jspecify.annotations.Nullable;
  * @param settings the MySQL or MariaDB variables that reparenting depends on, plus {@code version} and this node's
  *     {@code account}
  */
-@JsonAutoDetect(isGetterVisibility = JsonAutoDetect.Visibility.NONE)
 public record ServerStatus(
         String id,
         String runId,
@@ -54,14 +51,14 @@ public record ServerStatus(
         GtidSet history,
         String received,
         int replicas,
-        @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean isWritable,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Source> sources,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> replicationBlockers,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> promotionBlockers,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> failoverWarnings,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<Prerequisite, String> findings,
-        @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable BlockedWrites blockedWrites,
-        @JsonIgnore Map<String, String> settings) {
+        boolean isWritable,
+        List<Source> sources,
+        List<String> replicationBlockers,
+        List<String> promotionBlockers,
+        List<String> failoverWarnings,
+        Map<Prerequisite, String> findings,
+        @Nullable BlockedWrites blockedWrites,
+        @LocalOnly Map<String, String> settings) {
 
     /** Placeholder for a server that has not been probed successfully. */
     public static final ServerStatus UNKNOWN = of("", "", GtidSet.NONE);
@@ -175,7 +172,7 @@ public record ServerStatus(
             boolean isStarted,
             boolean isApplying,
             int lagSeconds,
-            @JsonIgnore GtidSet retrieved,
+            @LocalOnly GtidSet retrieved,
             String error) {
 
         private static final Pattern NETWORK_ERROR =
@@ -184,7 +181,7 @@ public record ServerStatus(
         private static final Pattern MARIADB_RETRIES =
                 Pattern.compile("retry-time: (\\d{1,9}) +maximum-retries: (\\d{1,9})");
 
-        /** The JSON between nodes omits {@code retrieved}. */
+        /** Nodes do not send {@code retrieved} to each other. */
         public Source {
             retrieved = Objects.requireNonNullElse(retrieved, GtidSet.NONE);
         }
@@ -225,13 +222,8 @@ public record ServerStatus(
         }
     }
 
-    /** The JSON between nodes omits empty lists and the settings. */
+    /** Nodes do not send {@code settings} to each other. */
     public ServerStatus {
-        sources = Objects.requireNonNullElse(sources, List.of());
-        replicationBlockers = Objects.requireNonNullElse(replicationBlockers, List.of());
-        promotionBlockers = Objects.requireNonNullElse(promotionBlockers, List.of());
-        failoverWarnings = Objects.requireNonNullElse(failoverWarnings, List.of());
-        findings = Objects.requireNonNullElse(findings, Map.of());
         settings = Objects.requireNonNullElse(settings, Map.of());
     }
 
@@ -705,7 +697,6 @@ public record ServerStatus(
     }
 
     /** Whether MySQL's {@code super_read_only} is known to be on. */
-    @JsonIgnore
     public boolean isSuperReadOnly() {
         return isOn(settings.getOrDefault("super_read_only", "OFF"));
     }

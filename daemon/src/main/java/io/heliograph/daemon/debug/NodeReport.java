@@ -15,6 +15,7 @@ import io.heliograph.command.Verdict;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.ConfigurationSecrets;
 import io.heliograph.daemon.config.Version;
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.LiveController;
@@ -30,7 +31,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -63,6 +63,7 @@ public record NodeReport(
             .disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
             .addModule(new SimpleModule()
                     .addSerializer(HostPort.class, ToStringSerializer.instance)
+                    .addSerializer(GtidSet.class, ToStringSerializer.instance)
                     .addSerializer(SemiSyncRole.class, ToStringSerializer.instance)
                     .addSerializer(Verdict.class, ToStringSerializer.instance)
                     .addSerializer(NoLossProof.class, ToStringSerializer.instance))
@@ -75,12 +76,7 @@ public record NodeReport(
     private record ClusterPart(RegisteredCluster recorded, List<ServerPart> servers) {}
 
     private record ServerPart(
-            HostPort server,
-            ProbeResult.State state,
-            long ageMillis,
-            String note,
-            ServerStatus status,
-            Map<String, String> variables) {}
+            HostPort server, ProbeResult.State state, long ageMillis, String note, ServerStatus status) {}
 
     /** Returns a JSON document without secrets, for people to read. Its fields can change in any version. Blocks. */
     public String create() {
@@ -125,13 +121,8 @@ public record NodeReport(
         if (cluster.monitoring().isPresent()) {
             controller
                     .report(cluster.alias())
-                    .forEach((server, probe) -> servers.add(new ServerPart(
-                            server,
-                            probe.state(),
-                            probe.ageMillis(),
-                            probe.note(),
-                            probe.server(),
-                            new TreeMap<>(probe.server().settings()))));
+                    .forEach((server, probe) -> servers.add(
+                            new ServerPart(server, probe.state(), probe.ageMillis(), probe.note(), probe.server())));
         }
         return new ClusterPart(cluster, servers);
     }

@@ -1,6 +1,9 @@
 package io.heliograph.daemon.delivery;
 
+import io.heliograph.daemon.group.Empty;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.group.QueriesProto;
+import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,10 +57,15 @@ public final class DeliveryCheck {
         }
     }
 
+    private static final QueryFormat<Empty, Report> RECEIVING_QUERY = new QueryFormat<>(
+            "receiving",
+            QueriesProto.Empty.getDefaultInstance(),
+            QueriesProto.ReceivingResponse.getDefaultInstance()) {};
+
     private final ReplicatedLog log;
     private final Delivery delivery;
     private final String internalStore;
-    private final GroupQuery<String, Report> query;
+    private final GroupQuery<Empty, Report> query;
     private final Map<String, LastReceipt> receipts = new ConcurrentHashMap<>();
 
     /**
@@ -71,8 +79,7 @@ public final class DeliveryCheck {
         this.log = log;
         this.delivery = delivery;
         this.internalStore = internalStore;
-        this.query = new GroupQuery<>(
-                log, "receiving", new GroupQuery.Type<>() {}, new GroupQuery.Type<>() {}, unused -> report());
+        this.query = new GroupQuery<>(log, RECEIVING_QUERY, unused -> report());
     }
 
     private CompletableFuture<Report> report() {
@@ -99,7 +106,7 @@ public final class DeliveryCheck {
     public List<String> problems() {
         long applied = log.status().lastApplied();
         Map<String, Optional<Report>> reports = new TreeMap<>();
-        query.broadcast("", QUERY_TIMEOUT).join().forEach((member, report) -> {
+        query.broadcast(new Empty(), QUERY_TIMEOUT).join().forEach((member, report) -> {
             reports.put(member.id(), report);
             report.ifPresent(each ->
                     each.receipts.forEach((node, receipt) -> receipts.merge(node, receipt, LastReceipt::newer)));

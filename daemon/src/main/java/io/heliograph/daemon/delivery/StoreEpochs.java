@@ -1,6 +1,8 @@
 package io.heliograph.daemon.delivery;
 
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.group.QueriesProto;
+import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreAdapter;
@@ -55,6 +57,11 @@ public final class StoreEpochs {
     /** Allowance for the network round trip to a member, in addition to the store timeout. */
     private static final Duration ROUND_TRIP = Duration.ofMillis(500);
 
+    private static final QueryFormat<Long, Map<String, StoreEpoch>> STORE_EPOCHS_QUERY = new QueryFormat<>(
+            "store-epochs",
+            QueriesProto.StoreEpochsRequest.getDefaultInstance(),
+            QueriesProto.StoreEpochsResponse.getDefaultInstance()) {};
+
     private final Delivery delivery;
     private final String prefix;
     /** Queries a member's epochs by store; the request is the timeout in milliseconds. */
@@ -67,11 +74,7 @@ public final class StoreEpochs {
         this.delivery = delivery;
         this.prefix = prefix;
         this.query = new GroupQuery<>(
-                log,
-                "store-epochs",
-                new GroupQuery.Type<>() {},
-                new GroupQuery.Type<>() {},
-                millis -> CompletableFuture.completedFuture(read(Duration.ofMillis(millis))));
+                log, STORE_EPOCHS_QUERY, millis -> CompletableFuture.completedFuture(read(Duration.ofMillis(millis))));
     }
 
     /** Reads the stores of all members. A member that does not respond in time maps to an empty value. */

@@ -1,18 +1,8 @@
 package io.heliograph.daemon.group;
 
-import com.fasterxml.jackson.annotation.JsonCreator;
-import com.fasterxml.jackson.annotation.JsonValue;
-import com.fasterxml.jackson.core.JacksonException;
-import com.fasterxml.jackson.core.type.TypeReference;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.ReplicatedLog;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -24,11 +14,10 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A request that every member serves, including this node. Requests and responses are sent as JSON over the group's
- * connections, so only members can send them. Unknown fields are ignored, for compatibility between versions.
+ * A request that every member serves, including this node. It travels over the group's connections, so only
+ * members can send it. {@code queries.proto} has the messages, and the rules for nodes of different versions.
  *
  * <p>Threads: any. Responses are computed and parsed on this class's threads, because the network's threads must not
  * block.
@@ -38,78 +27,30 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GroupQuery<Q, A> {
 
-    /**
-     * Type of a request or response, generic arguments included: {@code new Type<>() {}}.
-     *
-     * @param <T> a type that Jackson can write and read
-     */
-    public abstract static class Type<T> extends TypeReference<T> {}
-
     private static final int THREADS = 8;
-
-    private static final JsonMapper JSON = JsonMapper.builder()
-            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
-            .addMixIn(HostPort.class, HostPortText.class)
-            .addMixIn(Instant.class, InstantText.class)
-            .build();
 
     private static final ThreadPoolExecutor EXECUTOR = executor();
 
-    /** Jackson mix-in that encodes an address as a JSON string. */
-    public interface HostPortText {
-
-        @Override
-        @JsonValue
-        String toString();
-
-        @JsonCreator
-        static @Nullable HostPort parse(String unused) {
-            return null; // Jackson calls the method of HostPort
-        }
-    }
-
-    /** Jackson mix-in that encodes a time as a JSON string. */
-    interface InstantText {
-
-        @Override
-        @JsonValue
-        String toString();
-
-        @JsonCreator
-        static @Nullable Instant parse(CharSequence unused) {
-            return null; // Jackson calls the method of Instant
-        }
-    }
-
     private final ReplicatedLog log;
     private final String subject;
-    private final Type<A> responseType;
+    private final QueryFormat<Q, A> format;
     private final Function<Q, CompletableFuture<A>> own;
     /** Ids of the members that did not respond to the last request. */
     private final Set<String> unresponsive = ConcurrentHashMap.newKeySet();
 
-    /**
-     * @param name name of the query, the same on all nodes
-     * @param own computes this node's response; may block
-     */
-    public GroupQuery(
-            ReplicatedLog log,
-            String name,
-            Type<Q> requestType,
-            Type<A> responseType,
-            Function<Q, CompletableFuture<A>> own) {
+    /** @param own computes this node's response; may block */
+    public GroupQuery(ReplicatedLog log, QueryFormat<Q, A> format, Function<Q, CompletableFuture<A>> own) {
         this.log = log;
-        this.subject = "heliograph-" + name;
-        this.responseType = responseType;
+        this.subject = "heliograph-" + format.name;
+        this.format = format;
         this.own = own;
-        log.serve(subject, request -> respond(() -> read(request, requestType))
-                .thenApplyAsync(GroupQuery::write, EXECUTOR));
+        log.serve(subject, request -> respond(() -> format.requests.decode(request))
+                .thenApplyAsync(format.responses::encode, EXECUTOR));
     }
 
-    /** A query that ignores its request, which callers leave empty. */
-    public static <A> GroupQuery<String, A> of(ReplicatedLog log, String name, Type<A> responseType, Supplier<A> own) {
-        return new GroupQuery<>(
-                log, name, new Type<>() {}, responseType, unused -> CompletableFuture.completedFuture(own.get()));
+    /** A query that has no arguments. */
+    public static <A> GroupQuery<Empty, A> of(ReplicatedLog log, QueryFormat<Empty, A> format, Supplier<A> own) {
+        return new GroupQuery<>(log, format, unused -> CompletableFuture.completedFuture(own.get()));
     }
 
     private static ThreadPoolExecutor executor() {
@@ -123,49 +64,20 @@ public final class GroupQuery<Q, A> {
         return executor;
     }
 
-    private interface RequestSource<Q> {
-        Q get() throws IOException;
-    }
-
-    private CompletableFuture<A> respond(RequestSource<Q> request) {
-        return CompletableFuture.supplyAsync(
-                        () -> {
-                            try {
-                                return own.apply(request.get());
-                            } catch (IOException e) {
-                                throw new UncheckedIOException(e);
-                            }
-                        },
-                        EXECUTOR)
+    private CompletableFuture<A> respond(Supplier<Q> request) {
+        return CompletableFuture.supplyAsync(() -> own.apply(request.get()), EXECUTOR)
                 .thenCompose(response -> response);
     }
 
-    private static <T> T read(byte[] json, Type<T> type) throws IOException {
-        return JSON.readValue(json, type);
-    }
-
-    private static byte[] write(Object value) {
-        try {
-            return JSON.writeValueAsBytes(value);
-        } catch (JacksonException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    /** Sends the request to one member. Fails on timeout, without a connection, or if the handler throws. */
+    /**
+     * Sends the request to one member. Fails on timeout, without a connection, if the handler throws, or if the request
+     * or response cannot be decoded.
+     */
     public CompletableFuture<A> send(String member, Q request, Duration timeout) {
         CompletableFuture<A> response = member.equals(log.status().self())
                 ? respond(() -> request)
-                : log.send(member, subject, write(request), timeout)
-                        .thenApplyAsync(
-                                json -> {
-                                    try {
-                                        return read(json, responseType);
-                                    } catch (IOException e) {
-                                        throw new UncheckedIOException(e);
-                                    }
-                                },
-                                EXECUTOR);
+                : log.send(member, subject, format.requests.encode(request), timeout)
+                        .thenApplyAsync(format.responses::decode, EXECUTOR);
         return response.orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS);
     }
 

@@ -7,7 +7,10 @@ import io.heliograph.daemon.config.Version;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.DeliveryCheck;
 import io.heliograph.daemon.delivery.StoreStatus;
+import io.heliograph.daemon.group.Empty;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.group.QueriesProto;
+import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -64,20 +67,22 @@ public final class HealthCollector {
 
     private record Response(MemberStatus.Node status, List<ActiveCondition> conditions) {}
 
+    private static final QueryFormat<Empty, Response> NODE_QUERY = new QueryFormat<>(
+            "node", QueriesProto.Empty.getDefaultInstance(), QueriesProto.NodeResponse.getDefaultInstance()) {};
+
     private final Sources node;
     private final LiveController controller;
-    private final GroupQuery<String, Response> query;
+    private final GroupQuery<Empty, Response> query;
 
     public HealthCollector(Sources node, LiveController controller) {
         this.node = node;
         this.controller = controller;
-        this.query = GroupQuery.of(
-                node.log(), "node", new GroupQuery.Type<>() {}, () -> new Response(ownStatus(), ownConditions()));
+        this.query = GroupQuery.of(node.log(), NODE_QUERY, () -> new Response(ownStatus(), ownConditions()));
     }
 
     /** Queries all members, and compares their states meanwhile. Never fails, and completes within two seconds. */
     public CompletableFuture<List<NodeHealth>> nodes() {
-        return query.broadcast("", TIMEOUT)
+        return query.broadcast(new Empty(), TIMEOUT)
                 .thenCombine(node.log().compareState(), (responses, compared) -> responses.entrySet().stream()
                         .map(each -> each.getValue()
                                 .map(this::healthOf)

@@ -1,7 +1,10 @@
 package io.heliograph.daemon.masters;
 
 import io.heliograph.command.FormatLevel;
+import io.heliograph.daemon.group.Empty;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.group.QueriesProto;
+import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.ReplicatedLog;
@@ -24,9 +27,14 @@ public final class FormatUpgrade {
     public static final Duration PAUSE = Duration.ofMillis(500);
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
+    private static final QueryFormat<Empty, Integer> FORMAT_LEVEL_QUERY = new QueryFormat<>(
+            "format-level",
+            QueriesProto.Empty.getDefaultInstance(),
+            QueriesProto.FormatLevelResponse.getDefaultInstance()) {};
+
     private final ReplicatedLog log;
     private final Supplier<ReplicatedState> state;
-    private final GroupQuery<String, Integer> query;
+    private final GroupQuery<Empty, Integer> query;
     private final WriteService writes;
     private final int highestLevel;
 
@@ -36,7 +44,7 @@ public final class FormatUpgrade {
     public FormatUpgrade(ReplicatedLog log, Supplier<ReplicatedState> state, WriteService writes, int highestLevel) {
         this.log = log;
         this.state = state;
-        this.query = GroupQuery.of(log, "format-level", new GroupQuery.Type<>() {}, () -> highestLevel);
+        this.query = GroupQuery.of(log, FORMAT_LEVEL_QUERY, () -> highestLevel);
         this.writes = writes;
         this.highestLevel = highestLevel;
     }
@@ -46,7 +54,7 @@ public final class FormatUpgrade {
         int now = state.get().level();
         if (now < highestLevel && log.status().isLeader()) {
             Map<GroupMember, Optional<Integer>> levels =
-                    query.broadcast("", TIMEOUT).join();
+                    query.broadcast(new Empty(), TIMEOUT).join();
             int common = levels.values().stream()
                     .mapToInt(level -> level.orElse(0))
                     .min()

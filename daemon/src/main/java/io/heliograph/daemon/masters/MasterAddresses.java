@@ -7,6 +7,8 @@ import io.heliograph.command.Remedy;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.group.QueriesProto;
+import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.daemon.masters.AddressResolver.ResolvedAddresses;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
@@ -74,6 +76,11 @@ final class MasterAddresses {
     /** This node's answer for a master, which is not what other machines should use. */
     private record Mismatch(Master published, ResolvedAddresses own) {}
 
+    private static final QueryFormat<Set<String>, Map<String, ResolvedAddresses>> RESOLVE_QUERY = new QueryFormat<>(
+            "resolve",
+            QueriesProto.ResolveRequest.getDefaultInstance(),
+            QueriesProto.ResolveResponse.getDefaultInstance()) {};
+
     private final ReplicatedLog log;
     private final Supplier<ReplicatedState> state;
     private final AddressResolver resolver;
@@ -87,8 +94,7 @@ final class MasterAddresses {
         this.log = log;
         this.state = state;
         this.resolver = resolver;
-        this.query =
-                new GroupQuery<>(log, "resolve", new GroupQuery.Type<>() {}, new GroupQuery.Type<>() {}, this::lookUp);
+        this.query = new GroupQuery<>(log, RESOLVE_QUERY, this::lookUp);
     }
 
     /** This node's answers, without the hosts that it cannot resolve. */

@@ -17,6 +17,7 @@ import io.heliograph.command.Command.SetDetectedMaster;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.command.CommandCodec;
+import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Master;
 import io.heliograph.command.Rebuild;
@@ -30,6 +31,7 @@ import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.DesiredState;
 import io.heliograph.fsm.MasterChange;
+import io.heliograph.fsm.Refused;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.ResultCodec;
@@ -501,7 +503,10 @@ public final class WriteService {
      * @param expected see {@link Command.AbortReparent#expected}
      */
     public Command abortCommand(String alias, Command.AbortReparent.@Nullable Expected expected) {
-        return new Command.AbortReparent(alias, expected, clock.millis());
+        FailoverPolicy policy =
+                state.get().clusters().get(alias).map(RegisteredCluster::policy).orElse(FailoverPolicy.NONE);
+        return new Command.AbortReparent(
+                alias, expected, clock.millis(), policy.timing().cooldownAfterAbortMillis());
     }
 
     /**
@@ -543,7 +548,12 @@ public final class WriteService {
             return commitResolved(
                     promote.command(),
                     set -> new PromoteMaster(
-                            promote.reparent(), set, promote.roles(), promote.hasOldMasterReturned(), promote.steps()),
+                            promote.reparent(),
+                            set,
+                            promote.roles(),
+                            promote.hasOldMasterReturned(),
+                            promote.steps(),
+                            promote.cooldownMillis()),
                     executor);
         }
         return command instanceof SetDetectedMaster detected
@@ -708,7 +718,7 @@ public final class WriteService {
                         heads(done, committed.index()),
                         List.of());
             }
-            CommandResult.Refused refused = (CommandResult.Refused) result;
+            Refused refused = (Refused) result;
             return new WriteOutcome.Refused(refused.reason(), refused.message(), refused.actual());
         }
         if (outcome instanceof CommitOutcome.Rejected rejected) {

@@ -4,7 +4,10 @@ import io.heliograph.command.Command;
 import io.heliograph.command.Remedy;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.group.Empty;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.group.QueriesProto;
+import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.daemon.health.Problem;
 import io.heliograph.daemon.health.Subject;
 import io.heliograph.daemon.masters.WriteService;
@@ -81,12 +84,15 @@ public final class Notifier implements AutoCloseable {
     /** What one receiver has got; see {@link Outbox#accepted}, {@link Outbox#reported} and {@link Outbox#inherit}. */
     private record Progress(Set<String> accepted, List<Reported> reported, String problem, long backoffMillis) {}
 
+    private static final QueryFormat<Empty, Map<String, Progress>> NOTIFIED_QUERY = new QueryFormat<>(
+            "notified", QueriesProto.Empty.getDefaultInstance(), QueriesProto.NotifiedResponse.getDefaultInstance()) {};
+
     private final ReplicatedLog log;
     private final Supplier<ReplicatedState> state;
     private final InstantSource clock;
     private final Consumer<String> counter;
     private final List<Outbox> outboxes;
-    private final GroupQuery<String, Map<String, Progress>> progressQuery;
+    private final GroupQuery<Empty, Map<String, Progress>> progressQuery;
     /** The master changes that the Raft log does not record as accepted, by id, oldest first. */
     private final Map<String, Event> changes = new LinkedHashMap<>();
 
@@ -117,7 +123,7 @@ public final class Notifier implements AutoCloseable {
         this.outboxes = receivers.stream()
                 .map(each -> new Outbox(each, timeout, counter))
                 .toList();
-        this.progressQuery = GroupQuery.of(log, "notified", new GroupQuery.Type<>() {}, () -> progress);
+        this.progressQuery = GroupQuery.of(log, NOTIFIED_QUERY, () -> progress);
         log.onLeadershipChange(() -> copying.complete(Map.of()));
     }
 
@@ -177,7 +183,7 @@ public final class Notifier implements AutoCloseable {
 
     /** Waits for a slow leader, but only while it leads, because this node may have to take over. */
     private void copyProgress(String leader) {
-        CompletableFuture<Map<String, Progress>> response = progressQuery.send(leader, "", COPY_TIMEOUT);
+        CompletableFuture<Map<String, Progress>> response = progressQuery.send(leader, new Empty(), COPY_TIMEOUT);
         copying = response;
         if (log.status().leader().equals(Optional.of(leader))) {
             Map<String, Progress> copy =

@@ -143,7 +143,7 @@ class UnchangedTest {
         Reparent failover = Reparent.of(
                 Reparent.Kind.MANUAL_FAILOVER, master.address(), replica.address(), Reparent.Baseline.NONE, "test");
         node.commit(new Command.BeginReparent("orders", cluster().revision().value(), failover, millis));
-        node.commit(new Command.AbortReparent("orders", null, millis));
+        node.commit(new Command.AbortReparent("orders", null, millis, 3_600_000));
         assertThat(cluster().restrictions().cooldownUntil()).isGreaterThan(millis);
     }
 

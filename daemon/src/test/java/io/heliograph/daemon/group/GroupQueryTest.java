@@ -9,7 +9,6 @@ import io.heliograph.raft.GroupMember;
 import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
@@ -19,7 +18,11 @@ class GroupQueryTest {
 
     private static final Duration TIMEOUT = Patience.seconds(3);
 
-    private record Request(HostPort server, Map<HostPort, Integer> weights) {}
+    private record Request(String alias, HostPort server) {}
+
+    private static final Request REQUEST = new Request("orders", new HostPort("db1", 3306));
+    private static final QueryFormat<Request, String> FORMAT = new QueryFormat<>(
+            "test", QueriesProto.ProbeRequest.getDefaultInstance(), QueriesProto.DebugResponse.getDefaultInstance()) {};
 
     private final FakeLog one = new FakeLog("dc1", new StateMachineFixture().machine());
     private final FakeLog other = new FakeLog("dc2", new StateMachineFixture().machine());
@@ -33,9 +36,7 @@ class GroupQueryTest {
     private static GroupQuery<Request, String> query(FakeLog log) {
         return new GroupQuery<>(
                 log,
-                "test",
-                new GroupQuery.Type<>() {},
-                new GroupQuery.Type<>() {},
+                FORMAT,
                 request -> CompletableFuture.completedFuture(log.status().self() + " got " + request));
     }
 
@@ -43,24 +44,19 @@ class GroupQueryTest {
     void when_a_request_is_broadcast_then_each_member_receives_it_unchanged() {
         GroupQuery<Request, String> query = query(one);
         query(other);
-        HostPort server = new HostPort("db1", 3306);
-        Request request = new Request(server, Map.of(server, 7));
 
-        assertThat(query.broadcast(request, TIMEOUT).join().values())
-                .containsExactly(Optional.of("dc1 got " + request), Optional.of("dc2 got " + request));
+        assertThat(query.broadcast(REQUEST, TIMEOUT).join().values())
+                .containsExactly(Optional.of("dc1 got " + REQUEST), Optional.of("dc2 got " + REQUEST));
     }
 
     @Test
     void when_a_member_does_not_serve_the_query_then_a_request_to_it_fails() {
-        assertThat(query(one).send("dc2", new Request(new HostPort("a", 1), Map.of()), TIMEOUT))
-                .failsWithin(TIMEOUT);
+        assertThat(query(one).send("dc2", REQUEST, TIMEOUT)).failsWithin(TIMEOUT);
     }
 
     private static Duration timeBroadcast(GroupQuery<Request, String> query) {
         long started = System.nanoTime();
-        assertThat(query.broadcastToResponsive(new Request(new HostPort("a", 1), Map.of()), TIMEOUT)
-                        .join()
-                        .values())
+        assertThat(query.broadcastToResponsive(REQUEST, TIMEOUT).join().values())
                 .last()
                 .isEqualTo(Optional.empty());
         return Duration.ofNanos(System.nanoTime() - started);

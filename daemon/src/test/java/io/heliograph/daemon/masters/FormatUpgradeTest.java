@@ -39,8 +39,8 @@ import org.junit.jupiter.api.io.TempDir;
 class FormatUpgradeTest {
 
     private static final FormatLevel.Support CURRENT = FormatLevel.SUPPORTED;
-    private static final FormatLevel.Support NEXT =
-            new FormatLevel.Support(CURRENT.highest() + 1, Map.of(Command.Type.SET_MASTER, CURRENT.highest() + 1));
+    private static final FormatLevel.Support NEXT = new FormatLevel.Support(
+            CURRENT.highest() + 1, Map.of("heliograph.log.Command.set_master", CURRENT.highest() + 1));
     private static final Duration TIMEOUT = Patience.seconds(30);
 
     private record Node(ReplicatedLog log, StateMachine machine, WriteService writes, FormatUpgrade upgrade) {}

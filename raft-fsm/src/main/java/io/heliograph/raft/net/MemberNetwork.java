@@ -5,7 +5,8 @@ import io.heliograph.net.NameLookup;
 import io.heliograph.raft.RequestFailedException;
 import io.heliograph.raft.TlsFiles;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
@@ -35,7 +36,8 @@ public final class MemberNetwork implements MemberMessaging {
     private static final Logger LOG = LoggerFactory.getLogger(MemberNetwork.class);
 
     private final String self;
-    private final EventLoopGroup loop = new NioEventLoopGroup(1, new DefaultThreadFactory("raft-links", true));
+    private final EventLoopGroup loop =
+            new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("raft-links", true), NioIoHandler.newFactory());
     private final Map<String, PeerServer.Service> services = new ConcurrentHashMap<>();
     private volatile Map<String, Instant> accepted = Map.of();
     private final Map<String, MemberLink> links = new ConcurrentHashMap<>();

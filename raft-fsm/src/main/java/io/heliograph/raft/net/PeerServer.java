@@ -12,8 +12,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
-import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.ssl.OptionalSslHandler;
@@ -64,7 +65,8 @@ final class PeerServer {
     private final PendingConnections pending = new PendingConnections(MAX_PENDING, new Random());
     private final InboundConnections connections;
     /** Separate from the links' event loop, because unauthenticated peers can keep it busy. */
-    private final EventLoopGroup loop = new NioEventLoopGroup(1, new DefaultThreadFactory("raft-inbound", true));
+    private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory("raft-inbound", true), NioIoHandler.newFactory());
 
     private @Nullable Channel listening;
 
@@ -100,7 +102,7 @@ final class PeerServer {
                 .childOption(ChannelOption.ALLOCATOR, UnpooledByteBufAllocator.DEFAULT)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
-                .childOption(ChannelOption.RCVBUF_ALLOCATOR, new AdaptiveRecvByteBufAllocator(64, 2048, 64 * 1024))
+                .childOption(ChannelOption.RECVBUF_ALLOCATOR, new AdaptiveRecvByteBufAllocator(64, 2048, 64 * 1024))
                 .childHandler(initializer())
                 .bind(new InetSocketAddress(address.host(), address.port()))
                 .sync()

@@ -6,7 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.heliograph.net.HostPort;
 import io.heliograph.net.NameLookup;
 import io.netty.channel.ChannelException;
-import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.net.InetAddress;
 import java.util.Map;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 class MemberLinkTest {
 
-    private final NioEventLoopGroup loops = new NioEventLoopGroup(1);
+    private final MultiThreadIoEventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final NameLookup names = new NameLookup(InetAddress::getAllByName);
     private final AtomicBoolean outOfDescriptors = new AtomicBoolean();
     private MemberNetwork b;

@@ -6,7 +6,8 @@ import static org.awaitility.Awaitility.await;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.heliograph.raft.TlsFiles;
 import io.heliograph.raft.net.TestCa.CertificateSpec;
-import io.netty.buffer.PooledByteBufAllocator;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -247,13 +248,13 @@ class PeerServerTest {
         sendGarbage(500);
         awaitNoPending();
         long descriptors = system.getOpenFileDescriptorCount();
-        long direct = PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
+        ByteBufAllocatorMetricProvider buffers = (ByteBufAllocatorMetricProvider) ByteBufAllocator.DEFAULT;
+        long direct = buffers.metric().usedDirectMemory();
 
         sendGarbage(5_000);
         awaitNoPending();
 
-        assertThat(PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory() - direct)
-                .isLessThanOrEqualTo(16 * 1024 * 1024);
+        assertThat(buffers.metric().usedDirectMemory() - direct).isLessThanOrEqualTo(16 * 1024 * 1024);
         await().atMost(Net.PATIENCE).until(() -> system.getOpenFileDescriptorCount() - descriptors < 50);
         assertThat(result(Net.who(b, "a"))).isEqualTo("a");
     }

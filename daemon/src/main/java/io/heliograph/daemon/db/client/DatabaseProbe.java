@@ -13,7 +13,8 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.nio.NioEventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -124,7 +125,8 @@ public final class DatabaseProbe implements AutoCloseable {
     private final Logins logins;
     private final Logins adminLogins;
     private final Duration timeout;
-    private final EventLoopGroup loop = new NioEventLoopGroup(1, new DefaultThreadFactory("database-probe", true));
+    private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(
+            1, new DefaultThreadFactory("database-probe", true), NioIoHandler.newFactory());
     private final AtomicBoolean isClosed = new AtomicBoolean();
     private final NameLookup lookups = new NameLookup(InetAddress::getAllByName);
     private final NameLookup sourceLookups = new NameLookup(InetAddress::getAllByName);

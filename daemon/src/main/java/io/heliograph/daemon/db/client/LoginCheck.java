@@ -1,6 +1,5 @@
 package io.heliograph.daemon.db.client;
 
-import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.kv.ServerText;
@@ -13,7 +12,7 @@ import java.util.stream.Stream;
 
 /**
  * Whether one of a node's users can log in to a MySQL or MariaDB server, and which privileges it lacks. The nodes
- * exchange it as JSON.
+ * exchange it.
  *
  * @param host the host part of the account that the server chose; after a denial, the node's address as the server sees
  *     it
@@ -24,7 +23,6 @@ import java.util.stream.Stream;
  * @param forRebuild likewise, those that only a rebuild needs; empty unless the cluster uses rebuilds
  * @param all the privileges of these three kinds on this server, whether the account has them or not
  */
-@JsonAutoDetect(isGetterVisibility = JsonAutoDetect.Visibility.NONE)
 public record LoginCheck(
         String user,
         String host,

@@ -319,7 +319,7 @@ final class StatusQueries {
         String start = text.length() <= max ? text : text.substring(0, max);
         for (int i = 0; i < start.length(); i++) {
             if (start.charAt(i) < ' ') {
-                return start.replaceAll("\\p{Cntrl}", " "); // in JSON, each would become six characters
+                return start.replaceAll("\\p{Cntrl}", " "); // in the JSON of the API, each would take six characters
             }
         }
         return start;

@@ -113,7 +113,7 @@ final class Execution {
         context.log(
                 Level.INFO,
                 title + " is in the phase " + reparent.phase().name().toLowerCase(Locale.ROOT) + ", from "
-                        + reparent.from() + ": " + reparent.reason());
+                        + reparent.from() + ": " + reparent.explanation());
     }
 
     Attempt attempt() {
@@ -333,7 +333,12 @@ final class Execution {
                 0);
         loop.await(
                 new Call.Commit(new Command.PromoteMaster(
-                        reparent.id(), master, publish.roles(), publish.hasOldMasterReturned(), all)),
+                        reparent.id(),
+                        master,
+                        publish.roles(),
+                        publish.hasOldMasterReturned(),
+                        all,
+                        round.cluster().policy().timing().cooldownMillis())),
                 done -> {
                     if (done.value()) {
                         steps.clear();

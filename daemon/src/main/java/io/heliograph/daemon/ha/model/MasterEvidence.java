@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What one node knows about the last minute of a master that it cannot reach. Nodes exchange it as JSON; times are ages
+ * What one node knows about the last minute of a master that it cannot reach. Nodes exchange it; times are ages
  * in milliseconds.
  *
  * @param positions the master's GTID positions, oldest first; empty if the node has never probed it

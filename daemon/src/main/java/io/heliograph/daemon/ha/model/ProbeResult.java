@@ -1,10 +1,9 @@
 package io.heliograph.daemon.ha.model;
 
-import com.fasterxml.jackson.annotation.JsonIgnore;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.format.LocalOnly;
 import io.heliograph.net.HostPort;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -31,9 +30,9 @@ public record ProbeResult(
         long ageMillis,
         long sinceMillis,
         String note,
-        @JsonProperty("facts") ServerStatus server,
+        ServerStatus server,
         ServerHistory history,
-        @JsonIgnore GtidSet errant) {
+        @LocalOnly GtidSet errant) {
 
     /** Outcome of the probe. */
     public enum State {

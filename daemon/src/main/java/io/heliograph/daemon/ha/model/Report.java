@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The probe results of one node. Nodes exchange it as JSON.
+ * The probe results of one node. Nodes exchange it.
  *
  * @param kinds types of database that it has a login for
  * @param differences clusters that it does not see as published

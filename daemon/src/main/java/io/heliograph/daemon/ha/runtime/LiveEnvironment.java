@@ -9,6 +9,8 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.ServerRequest;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.group.QueriesProto;
+import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Controller;
 import io.heliograph.daemon.ha.control.Effect;
@@ -56,6 +58,16 @@ final class LiveEnvironment implements AutoCloseable {
     private static final Duration FENCE_TIMEOUT = Duration.ofMillis(500);
     private static final Duration BARRIER_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final QueryFormat<Set<String>, Report> OBSERVATIONS_QUERY = new QueryFormat<>(
+            "observations",
+            QueriesProto.ObservationsRequest.getDefaultInstance(),
+            QueriesProto.ObservationsResponse.getDefaultInstance()) {};
+
+    private static final QueryFormat<Query.Fence, String> FENCE_QUERY = new QueryFormat<>(
+            "fence",
+            QueriesProto.FenceRequest.getDefaultInstance(),
+            QueriesProto.FenceResponse.getDefaultInstance()) {};
 
     private final ReplicatedLog log;
     private final Supplier<ReplicatedState> state;
@@ -115,16 +127,10 @@ final class LiveEnvironment implements AutoCloseable {
         this.loop = new EventLoop(controller::step, this::perform, this::leadership);
         this.reportQuery = new GroupQuery<>(
                 log,
-                "observations",
-                new GroupQuery.Type<>() {},
-                new GroupQuery.Type<>() {},
+                OBSERVATIONS_QUERY,
                 aliases -> CompletableFuture.completedFuture(loop.ask(new Query.OwnReport(aliases))));
-        this.fenceQuery = new GroupQuery<>(
-                log,
-                "fence",
-                new GroupQuery.Type<>() {},
-                new GroupQuery.Type<>() {},
-                fence -> CompletableFuture.completedFuture(fenceLocally(fence)));
+        this.fenceQuery =
+                new GroupQuery<>(log, FENCE_QUERY, fence -> CompletableFuture.completedFuture(fenceLocally(fence)));
         settings.probes()
                 .values()
                 .forEach(probe -> probe.onConnectionLost(server -> loop.post(new Event.ConnectionLost(server))));

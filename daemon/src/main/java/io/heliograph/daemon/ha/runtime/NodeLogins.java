@@ -5,6 +5,8 @@ import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.client.LoginCheck;
 import io.heliograph.daemon.db.client.ReplicationLogin;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.group.QueriesProto;
+import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.runtime.Doctor.Origin;
 import io.heliograph.daemon.ha.runtime.Doctor.User;
@@ -54,6 +56,11 @@ final class NodeLogins {
         }
     }
 
+    private static final QueryFormat<LoginRequest, Logins> LOGINS_QUERY = new QueryFormat<>(
+            "logins",
+            QueriesProto.LoginsRequest.getDefaultInstance(),
+            QueriesProto.LoginsResponse.getDefaultInstance()) {};
+
     private final LiveController controller;
     private final LiveController.Settings settings;
     private final Executor threads;
@@ -63,8 +70,7 @@ final class NodeLogins {
         this.controller = controller;
         this.settings = settings;
         this.threads = threads;
-        this.query =
-                new GroupQuery<>(log, "logins", new GroupQuery.Type<>() {}, new GroupQuery.Type<>() {}, this::logIn);
+        this.query = new GroupQuery<>(log, LOGINS_QUERY, this::logIn);
     }
 
     /** Blocks for up to several seconds. The result is empty for a member that does not respond. */

@@ -303,7 +303,7 @@ public record OrchestratorClustersApi(
         return reparent == null || !Reparents.isPromoted(reparent)
                 ? OrchestratorResponses.error(
                         reparent != null && reparent.to().equals(reparent.from())
-                                ? reparent.reason()
+                                ? reparent.explanation()
                                 : "the switchover has not completed; see heliograph cluster show " + alias)
                 : OrchestratorResponses.ok(
                         "graceful-master-takeover: successor promoted",

@@ -7,7 +7,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.Version;
+import io.heliograph.daemon.group.Empty;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.group.QueriesProto;
+import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -46,12 +49,15 @@ public final class OrchestratorRaftApi {
 
     private record ReachableMembers(List<GroupMember> members, long atNanos) {}
 
+    private static final QueryFormat<Empty, Empty> PING_QUERY = new QueryFormat<>(
+            "ping", QueriesProto.Empty.getDefaultInstance(), QueriesProto.Empty.getDefaultInstance()) {};
+
     private final Configuration configuration;
     private final String self;
     private final ReplicatedLog log;
     private final MembersApi members;
     /** An empty query: a response from any version shows that the member is reachable. */
-    private final GroupQuery<String, String> ping;
+    private final GroupQuery<Empty, Empty> ping;
 
     private volatile @Nullable ReachableMembers reachable;
 
@@ -60,12 +66,7 @@ public final class OrchestratorRaftApi {
         this.self = node.id();
         this.log = node.log();
         this.members = members;
-        this.ping = new GroupQuery<>(
-                log,
-                "ping",
-                new GroupQuery.Type<>() {},
-                new GroupQuery.Type<>() {},
-                CompletableFuture::completedFuture);
+        this.ping = new GroupQuery<>(log, PING_QUERY, CompletableFuture::completedFuture);
     }
 
     public void addTo(Router router) {
@@ -138,7 +139,7 @@ public final class OrchestratorRaftApi {
         if (last != null && System.nanoTime() - last.atNanos < REACHABLE_MAX_AGE_NANOS) {
             return CompletableFuture.completedFuture(last.members);
         }
-        return ping.broadcast("", PEER_CHECK_TIMEOUT).thenApply(results -> {
+        return ping.broadcast(new Empty(), PEER_CHECK_TIMEOUT).thenApply(results -> {
             List<GroupMember> responding = results.entrySet().stream()
                     .filter(result -> result.getValue().isPresent())
                     .map(Map.Entry::getKey)

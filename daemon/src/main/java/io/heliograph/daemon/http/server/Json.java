@@ -1,6 +1,8 @@
 package io.heliograph.daemon.http.server;
 
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -19,7 +21,6 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.POJONode;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.fasterxml.jackson.databind.util.TokenBuffer;
-import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.json.JsonField;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
@@ -32,6 +33,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes the JSON of all HTTP handlers. Those of {@code /v1} use records; the orchestrator-compatible API
@@ -56,12 +58,25 @@ public final class Json {
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
             .enumNamingStrategy(EnumNamingStrategies.KEBAB_CASE)
             .visibility(PropertyAccessor.IS_GETTER, Visibility.NONE)
-            .addMixIn(HostPort.class, GroupQuery.HostPortText.class)
+            .addMixIn(HostPort.class, HostPortText.class)
             .addModule(new SimpleModule()
                     .addSerializer(Instant.class, ToStringSerializer.instance)
                     .addSerializer(Stream.class, new KeepLazy())
                     .addSerializer(LazyList.class, new KeepLazy()))
             .build();
+
+    /** Jackson mix-in that encodes an address as a JSON string. */
+    interface HostPortText {
+
+        @Override
+        @JsonValue
+        String toString();
+
+        @JsonCreator
+        static @Nullable HostPort parse(String unused) {
+            return null; // Jackson calls the method of HostPort
+        }
+    }
 
     private static final JsonNodeFactory NODES = new JsonNodeFactory() {
         private static final long serialVersionUID = 1L;

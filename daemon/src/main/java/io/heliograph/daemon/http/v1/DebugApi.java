@@ -1,7 +1,10 @@
 package io.heliograph.daemon.http.v1;
 
 import io.heliograph.daemon.debug.NodeReport;
+import io.heliograph.daemon.group.Empty;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.group.QueriesProto;
+import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.RouteAccess;
@@ -26,12 +29,15 @@ public final class DebugApi {
     @ResponseSchema("getDebugReports")
     record MemberReport(String id, @Nullable String report) {}
 
-    private final GroupQuery<String, String> query;
+    private static final QueryFormat<Empty, String> DEBUG_QUERY = new QueryFormat<>(
+            "debug", QueriesProto.Empty.getDefaultInstance(), QueriesProto.DebugResponse.getDefaultInstance()) {};
+
+    private final GroupQuery<Empty, String> query;
     private final ReplicatedLog log;
 
     public DebugApi(ReplicatedLog log, NodeReport own) {
         this.log = log;
-        this.query = GroupQuery.of(log, "debug", new GroupQuery.Type<>() {}, own::create);
+        this.query = GroupQuery.of(log, DEBUG_QUERY, own::create);
     }
 
     public void addTo(Router router) {
@@ -48,7 +54,8 @@ public final class DebugApi {
                         Stream.of(log.status().self()), log.members().stream().map(GroupMember::id))
                 .distinct()
                 .sorted()
-                .map(id -> query.send(id, "", TIMEOUT).handle((report, failure) -> new MemberReport(id, report)))
+                .map(id ->
+                        query.send(id, new Empty(), TIMEOUT).handle((report, failure) -> new MemberReport(id, report)))
                 .toList();
         return reports.stream().map(CompletableFuture::join).toList();
     }

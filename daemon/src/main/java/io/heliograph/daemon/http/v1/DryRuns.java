@@ -15,8 +15,8 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.daemon.masters.WriteOutcome;
-import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.DryRun;
+import io.heliograph.fsm.Refused;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -51,7 +51,7 @@ public record DryRuns(LocalNode node, LiveController controller) {
         node.catchUp();
         Forecast forecast = controller.forecast(alias, command);
         DryRun run = forecast.dryRun();
-        if (run.result() instanceof CommandResult.Refused refused) {
+        if (run.result() instanceof Refused refused) {
             return WriteHandler.problem(
                     new WriteOutcome.Refused(refused.reason(), refused.message(), refused.actual()));
         }

@@ -2,7 +2,10 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.MeasuredLoss;
+import io.heliograph.daemon.group.Empty;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.group.QueriesProto;
+import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.LazyList;
 import io.heliograph.daemon.http.server.Router;
@@ -49,13 +52,18 @@ public final class HistoryApi {
 
     record Loss(String gtids, long count, boolean exact) {}
 
+    private static final QueryFormat<Empty, Map<String, Map<Long, String>>> DELIVERY_TIMES_QUERY = new QueryFormat<>(
+            "delivery-times",
+            QueriesProto.Empty.getDefaultInstance(),
+            QueriesProto.DeliveryTimesResponse.getDefaultInstance()) {};
+
     private final LocalNode node;
     /** Collects each member's delivery times, by store and revision. */
-    private final GroupQuery<String, Map<String, Map<Long, String>>> query;
+    private final GroupQuery<Empty, Map<String, Map<Long, String>>> query;
 
     public HistoryApi(LocalNode node) {
         this.node = node;
-        this.query = GroupQuery.of(node.log(), "delivery-times", new GroupQuery.Type<>() {}, this::ownTimes);
+        this.query = GroupQuery.of(node.log(), DELIVERY_TIMES_QUERY, this::ownTimes);
     }
 
     public void addTo(Router router) {
@@ -63,7 +71,7 @@ public final class HistoryApi {
             node.checkCaughtUp();
             int limit = Fields.limit(request, 1_000);
             String alias = request.query("cluster").orElse("");
-            return query.broadcast("", TIMEOUT).thenApply(times -> ApiResponse.ok(list(times, alias, limit)));
+            return query.broadcast(new Empty(), TIMEOUT).thenApply(times -> ApiResponse.ok(list(times, alias, limit)));
         });
     }
 

@@ -31,7 +31,7 @@ record OperationJson(
                         last.from(),
                         last.to(),
                         last.phase(),
-                        last.reason(),
+                        last.explanation(),
                         cluster.roles().all(ServerState::isDiverged),
                         TimelineJson.of(last.timeline()));
     }

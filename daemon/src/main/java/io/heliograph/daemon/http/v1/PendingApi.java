@@ -2,7 +2,10 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.daemon.delivery.Delivery;
+import io.heliograph.daemon.group.Empty;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.group.QueriesProto;
+import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
@@ -49,12 +52,15 @@ public final class PendingApi {
 
     record Head(String head, long desired, long delivered) {}
 
+    private static final QueryFormat<Empty, Backlog> PENDING_QUERY = new QueryFormat<>(
+            "pending", QueriesProto.Empty.getDefaultInstance(), QueriesProto.PendingResponse.getDefaultInstance()) {};
+
     private final Delivery delivery;
-    private final GroupQuery<String, Backlog> query;
+    private final GroupQuery<Empty, Backlog> query;
 
     public PendingApi(LocalNode node) {
         this.delivery = node.delivery();
-        this.query = GroupQuery.of(node.log(), "pending", new GroupQuery.Type<>() {}, this::ownPending);
+        this.query = GroupQuery.of(node.log(), PENDING_QUERY, this::ownPending);
     }
 
     public void addTo(Router router) {
@@ -63,7 +69,7 @@ public final class PendingApi {
 
     /** The response's body. */
     CompletableFuture<List<OfMember>> all() {
-        return query.broadcast("", TIMEOUT).thenApply(PendingApi::list);
+        return query.broadcast(new Empty(), TIMEOUT).thenApply(PendingApi::list);
     }
 
     private Backlog ownPending() {

@@ -13,6 +13,8 @@ import io.heliograph.daemon.auth.Tokens;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.config.TokensFile;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.group.QueriesProto;
+import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -68,6 +70,11 @@ public final class TokensApi {
     @ResponseSchema("revokeToken")
     record Revoked(String name, List<String> notAsked) {}
 
+    private static final QueryFormat<String, String> TOKENS_FILE_QUERY = new QueryFormat<>(
+            "tokens-file",
+            QueriesProto.TokensFileRequest.getDefaultInstance(),
+            QueriesProto.TokensFileResponse.getDefaultInstance()) {};
+
     private final LocalNode node;
     private final WriteService service;
     private final WriteHandler writes;
@@ -84,9 +91,7 @@ public final class TokensApi {
         this.clock = clock;
         this.fileHashes = new GroupQuery<>(
                 node.log(),
-                "tokens-file",
-                new GroupQuery.Type<>() {},
-                new GroupQuery.Type<>() {},
+                TOKENS_FILE_QUERY,
                 name -> CompletableFuture.completedFuture(
                         Optional.ofNullable(accepted.ofFile().get(name))
                                 .map(token -> token.hash().toString())

@@ -6,6 +6,8 @@ import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.daemon.auth.Caller;
 import io.heliograph.daemon.group.GroupQuery;
+import io.heliograph.daemon.group.QueriesProto;
+import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -74,6 +76,11 @@ public final class WriteHandler {
             Map<String, Map<String, Boolean>> delivered,
             @JsonInclude(Include.NON_NULL) @Nullable List<String> unreachable) {}
 
+    private static final QueryFormat<Delivered, Map<String, Boolean>> DELIVERED_QUERY = new QueryFormat<>(
+            "delivered",
+            QueriesProto.DeliveredRequest.getDefaultInstance(),
+            QueriesProto.DeliveredResponse.getDefaultInstance()) {};
+
     private final Semaphore permits = new Semaphore(MAX_WAITS);
     private final Set<DeliveryWait> waits = ConcurrentHashMap.newKeySet();
     private final LocalNode node;
@@ -87,8 +94,7 @@ public final class WriteHandler {
     public WriteHandler(LocalNode node, Executor executor) {
         this.node = node;
         this.executor = executor;
-        this.delivered = new GroupQuery<>(
-                node.log(), "delivered", new GroupQuery.Type<>() {}, new GroupQuery.Type<>() {}, this::delivered);
+        this.delivered = new GroupQuery<>(node.log(), DELIVERED_QUERY, this::delivered);
     }
 
     private CompletableFuture<Map<String, Boolean>> delivered(Delivered question) {

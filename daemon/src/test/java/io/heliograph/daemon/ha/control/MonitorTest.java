@@ -851,7 +851,8 @@ class MonitorTest {
                         .roles()
                         .with(DB1, its -> its.with(new Verdict.Diverged(Verdict.Cause.ERRANT_TRANSACTIONS, ""))),
                 false,
-                List.of()));
+                List.of(),
+                3_600_000));
         node.apply(new Command.AdvanceReparent(
                 "orders", reparent().id(), Reparent.Phase.REPOINTING, Reparent.Progress.NONE, List.of()));
         node.apply(new Command.AdvanceReparent(

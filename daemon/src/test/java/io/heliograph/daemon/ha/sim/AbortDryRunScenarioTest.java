@@ -17,7 +17,8 @@ class AbortDryRunScenarioTest extends Scenario {
 
     private String dryRunThenAbort() {
         long now = sim.leader().wallMillis();
-        Command abort = new Command.AbortReparent(Simulation.ALIAS, null, now);
+        Command abort = new Command.AbortReparent(
+                Simulation.ALIAS, null, now, sim.cluster().policy().timing().cooldownAfterAbortMillis());
         Forecast forecast = sim.leader().ask(new Query.DryRunOf(Simulation.ALIAS, abort));
         assertThat(forecast.dryRun()
                         .before()

@@ -8,6 +8,7 @@ import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.ResultCodec;
 import io.heliograph.fsm.StateListener;
 import io.heliograph.fsm.StateMachine;
+import io.heliograph.testing.LogRecorder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -31,6 +32,7 @@ final class SimLog {
     /** Applies each entry as it is committed. */
     private final StateMachine machine = new StateMachine(GROUP, new StateListener() {});
 
+    private final LogRecorder recorder = new LogRecorder(GROUP, machine::digest, machine::snapshot);
     private final List<byte[]> entries = new ArrayList<>();
 
     /** Entries of a leader without a quorum, which the next leader may or may not have. */
@@ -184,6 +186,7 @@ final class SimLog {
         entries.add(bytes);
         RegisteredCluster before = state().clusters().get(Simulation.ALIAS).orElse(null);
         CommandResult result = ResultCodec.decode(machine.apply(lastIndex(), bytes));
+        recorder.applied(bytes);
         sim.onCommit(proposer, command, result, before);
         for (SimNode node : sim.nodes) {
             if (isInQuorum(node)) {
@@ -203,6 +206,7 @@ final class SimLog {
         sim.nodes.forEach(SimNode::kill);
         sim.rebuilds.tick(); // a restore takes longer than a confirmed copy needs to begin
         machine.restore(backup);
+        recorder.restored();
         snapshot = backup;
         snapshotIndex = state().lastIndex();
         entries.clear();

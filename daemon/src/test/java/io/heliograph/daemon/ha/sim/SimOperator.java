@@ -356,7 +356,11 @@ final class SimOperator {
                     yield commit(new Command.AbortRebuild(ALIAS, HostPort.parse(words.get(3)), wallMillis()));
                 }
                 mustTidy |= sim.cluster().isReparenting();
-                yield commit(new Command.AbortReparent(ALIAS, null, wallMillis()));
+                yield commit(new Command.AbortReparent(
+                        ALIAS,
+                        null,
+                        wallMillis(),
+                        sim.cluster().policy().timing().cooldownAfterAbortMillis()));
             }
             case "acknowledge" -> commit(new Command.Acknowledge(ALIAS, null));
             case "unsafe" -> words.get(2).equals("declare-stopped")

@@ -10,7 +10,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What remains of a report that another node sends as JSON. It is far cheaper than Jackson, to which {@code WireTest}
+ * What remains of a report that another node sends. It is far cheaper than the codec, to which {@code WireTest}
  * holds it.
  */
 final class Wire {

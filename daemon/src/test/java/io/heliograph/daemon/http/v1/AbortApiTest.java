@@ -75,7 +75,8 @@ class AbortApiTest {
                 new Command.SetMaster("orders", "mysql/master", new Master(server, "", ""), null, false, "why", 1, 0),
                 cluster().roles(),
                 false,
-                List.of()));
+                List.of(),
+                3_600_000));
     }
 
     private void advance(Phase phase, Step... steps) {

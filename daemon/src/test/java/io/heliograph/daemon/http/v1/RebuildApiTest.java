@@ -110,7 +110,7 @@ class RebuildApiTest {
         assertThat(expect(200, "POST", "/abort", "").at("/lastOperation/phase").asText())
                 .isEqualTo("done");
         beginFailover();
-        node.commit(new Command.AbortReparent("orders", null, System.currentTimeMillis()));
+        node.commit(new Command.AbortReparent("orders", null, System.currentTimeMillis(), 3_600_000));
         assertThat(detail(409, "POST", "/abort", "")).contains("already ended");
 
         assertThat(cluster().roles().rebuilding()).containsExactly(db(2));
@@ -119,7 +119,7 @@ class RebuildApiTest {
     @Test
     void when_a_failover_has_ended_long_ago_then_abort_ends_the_rebuild() {
         beginFailover();
-        node.commit(new Command.AbortReparent("orders", null, 1));
+        node.commit(new Command.AbortReparent("orders", null, 1, 3_600_000));
 
         expect(200, "POST", "/abort", "");
 

@@ -1,0 +1,131 @@
+package io.heliograph.fsm;
+
+import io.heliograph.format.RecordCodec;
+import io.heliograph.format.SnapshotProto;
+import io.heliograph.kv.Entry;
+import io.heliograph.kv.Revision;
+import io.heliograph.kv.WriteSet;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.List;
+import java.util.Map;
+
+/** A {@link ReplicatedState} as records, which {@code snapshot.proto} describes. It is stored, and it is hashed. */
+record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<RegisteredCluster> clusters) {
+
+    static final RecordCodec<Snapshot> CODEC =
+            RecordCodec.exact(Snapshot.class, SnapshotProto.Snapshot.getDefaultInstance());
+
+    private static final RecordCodec<GroupState> GROUP =
+            RecordCodec.exact(GroupState.class, SnapshotProto.GroupState.getDefaultInstance());
+    private static final RecordCodec<StoredWriteSet> WRITE_SET =
+            RecordCodec.exact(StoredWriteSet.class, SnapshotProto.WriteSet.getDefaultInstance());
+    private static final RecordCodec<RegisteredCluster> CLUSTER =
+            RecordCodec.exact(RegisteredCluster.class, SnapshotProto.RegisteredCluster.getDefaultInstance());
+
+    record GroupState(
+            String name,
+            long number,
+            long epoch,
+            long lastIndex,
+            boolean isRestored,
+            List<String> waitingAliases,
+            List<MasterChange> history,
+            AccessTokens tokens,
+            long notified,
+            long pausedUntil,
+            RecentFailovers recentFailovers,
+            long snapshotEpoch,
+            Map<String, Revision> inherited) {
+
+        static GroupState of(String name, ReplicatedState state) {
+            return new GroupState(
+                    name,
+                    state.group(),
+                    state.epoch(),
+                    state.lastIndex(),
+                    state.isRestored(),
+                    List.copyOf(state.clusters().waiting()),
+                    state.history().all(),
+                    state.tokens(),
+                    state.notified(),
+                    state.pausedUntil(),
+                    state.recentFailovers(),
+                    state.desired().snapshotEpoch,
+                    state.desired().inherited);
+        }
+    }
+
+    /** A {@link WriteSet} without its service, which each node derives from its own configuration. */
+    record StoredWriteSet(Revision revision, long decidedAt, boolean isDeletion, List<Entry> entries) {
+
+        static StoredWriteSet of(WriteSet set) {
+            return new StoredWriteSet(set.revision(), set.decidedAt(), set.isDeletion(), set.entries());
+        }
+
+        WriteSet toWriteSet() {
+            return new WriteSet(
+                    revision, decidedAt, isDeletion ? WriteSet.Action.DELETE : WriteSet.Action.SET, entries);
+        }
+    }
+
+    static Snapshot of(String groupName, ReplicatedState state) {
+        return new Snapshot(
+                GroupState.of(groupName, state),
+                state.desired().all().stream().map(StoredWriteSet::of).toList(),
+                List.copyOf(state.clusters().all()));
+    }
+
+    /** @throws IllegalArgumentException if a write set is invalid */
+    ReplicatedState toState(int level) {
+        ReplicatedState state = new ReplicatedState(group.epoch, group.lastIndex);
+        if (group.isRestored) {
+            state.markRestored();
+        }
+        state.setGroup(group.number);
+        state.raiseLevel(level);
+        writeSets.forEach(set -> state.desired().put(set.toWriteSet()));
+        clusters.forEach(state.clusters()::put);
+        group.waitingAliases.forEach(state.clusters()::declare);
+        group.history.forEach(state.history()::add);
+        state.history().flush();
+        state.setTokens(group.tokens);
+        state.setNotified(group.notified);
+        state.setPausedUntil(group.pausedUntil);
+        state.setRecentFailovers(group.recentFailovers);
+        state.desired().snapshotEpoch = group.snapshotEpoch;
+        state.desired().inherited.putAll(group.inherited);
+        return state;
+    }
+
+    /**
+     * Hashes all that a snapshot would contain. The write sets and clusters are many, so their hashes are kept up to
+     * date.
+     */
+    static long hash(String groupName, ReplicatedState state) {
+        return hash(ByteBuffer.allocate(4 * Long.BYTES)
+                .putLong(state.level())
+                .putLong(hash(GROUP.encode(GroupState.of(groupName, state))))
+                .putLong(state.desired().hash())
+                .putLong(state.clusters().hash())
+                .array());
+    }
+
+    static long hash(WriteSet set) {
+        return hash(WRITE_SET.encode(StoredWriteSet.of(set)));
+    }
+
+    static long hash(RegisteredCluster cluster) {
+        return hash(CLUSTER.encode(cluster));
+    }
+
+    private static long hash(byte[] bytes) {
+        try {
+            return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(bytes))
+                    .getLong();
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java platform has SHA-256", e);
+        }
+    }
+}

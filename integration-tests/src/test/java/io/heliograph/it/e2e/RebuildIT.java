@@ -185,13 +185,11 @@ class RebuildIT {
         servers.startAgain(3);
         servers.query(3, "select count(*) from cache");
 
-        eventually("the advice", () -> assertThat(topology().path("conditions"))
+        eventually("the advice", () -> assertThat(topology().path("problems"))
                 .filteredOn(each -> each.path("name").asText().equals("errant-transactions"))
                 .singleElement()
                 .asString()
-                .containsSubsequence(table, "errant transaction"));
-        assertThat(topology().path("problems").findValuesAsText("step"))
-                .anyMatch(step -> step.startsWith("First convert"));
+                .containsSubsequence(table, "errant transaction", "First convert"));
         eventually("the condition", () -> assertThat(conditions()).contains("unmet-prerequisite"));
         assertThat(group.awaitLeader()
                         .post(ORDERS + "/doctor", Map.of())

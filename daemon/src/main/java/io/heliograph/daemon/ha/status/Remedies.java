@@ -152,10 +152,11 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
             return found.withFact(ConditionText.MAY_LACK_WRITES)
                     .withRemedy(Advice.findNewestServer(alias()).or(Advice.failover(alias())));
         }
-        // after an abort or a restore, the published master can still be a replica
+        // After an abort or a restore, the published master can still be a replica. Detaching it discards its relay
+        // log, which the view lacks.
         boolean hasSource = !at(master()).server().sources().isEmpty();
-        return hasNewestWrites(master())
-                ? found.withRemedy(Advice.makeWritable(master(), hasSource, true))
+        return !hasSource && hasNewestWrites(master())
+                ? found.withRemedy(Advice.makeWritable(master(), false, true))
                 : found.withFact(ConditionText.MAY_LACK_WRITES)
                         .withRemedy(
                                 Advice.findNewestServer(alias()).or(Advice.makeWritable(master(), hasSource, false)));

@@ -235,4 +235,17 @@ class AdviceScenarioTest extends Scenario {
         sim.expect("a replica takes over", 20_000, () -> sim.master() != db2 && liveness.isServed());
         assertThat(sim.safety.lostWrites()).isZero();
     }
+
+    @Test
+    void when_the_published_master_is_still_a_replica_then_no_safe_step_discards_its_relay_log() {
+        start(Setup.asynchronous(MARIADB, 2).manual());
+        db1.restart(true);
+        sim.run(REACTION_MILLIS);
+
+        heliograph("publish orders " + db2.address() + " --force");
+
+        sim.expectAlways("the relay log is to stay", REACTION_MILLIS, () -> !safeCommand()
+                .contains("reset replica all"));
+        assertThat(lastResort()).contains("reset replica all");
+    }
 }

@@ -105,7 +105,7 @@ public final class Limits {
 
     /** Letters and digits up to U+FFFF, and punctuation that is safe in a URL, a znode name and an SQL key. */
     private static boolean isAllowed(char c) {
-        return (c >= 'a' && c <= 'z') || Character.isLetterOrDigit(c) || "._-:@+=~,".indexOf(c) >= 0;
+        return LettersAndDigits.contains(c) || "._-:@+=~,".indexOf(c) >= 0;
     }
 
     private static String describe(int c) {

@@ -1,8 +1,10 @@
 package io.heliograph.kv;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.stream.IntStream;
 import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
@@ -98,5 +100,16 @@ class LimitsTest {
                 .ofMinSize(1)
                 .ofMaxSize(10)
                 .map(segments -> "k/" + String.join("/", segments));
+    }
+
+    @Test
+    void when_java_knows_newer_letters_then_a_key_can_still_have_only_those_of_java_17() {
+        int[] allowed = IntStream.rangeClosed(0, 0xffff)
+                .filter(c -> LettersAndDigits.contains((char) c))
+                .toArray();
+
+        assertThat(IntStream.of(allowed)).hasSize(49279).allMatch(Character::isLetterOrDigit);
+        // a Glagolitic letter of Unicode 14
+        assertThatThrownBy(() -> Limits.checkKey("\u2c2f")).hasMessageContaining("U+2C2F");
     }
 }

@@ -18,6 +18,9 @@ public final class FormatLevel {
     /** All formats of the first release. */
     public static final int FIRST = 1;
 
+    /** The highest level that has been released. Nothing may be added to it. Raise it when you release a higher one. */
+    public static final int RELEASED = FIRST;
+
     /** What this version can read. */
     public static final Support SUPPORTED = new Support(FIRST, Map.of());
 

@@ -120,7 +120,7 @@ final class MessageMapping implements Mapping {
 
     private @Nullable Object read(Part part, Message message) {
         return switch (part.shape) {
-            case OPTIONAL -> message.hasField(part.field) ? part.item.fromProto(message.getField(part.field)) : null;
+            case OPTIONAL -> message.hasField(part.field) ? readIfKnown(part, message.getField(part.field)) : null;
             case REQUIRED -> {
                 if (part.item instanceof MessageMapping && !message.hasField(part.field)) {
                     throw FormatException.missing(part.field.getFullName());
@@ -143,14 +143,23 @@ final class MessageMapping implements Mapping {
     private List<Object> readItems(Part part, Message message) {
         List<Object> items = new ArrayList<>();
         for (Object item : (List<?>) message.getField(part.field)) {
-            try {
-                items.add(part.item.fromProto(item));
-            } catch (FormatException e) {
-                if (isExact || !e.isUnknown()) {
-                    throw e;
-                }
+            Object known = readIfKnown(part, item);
+            if (known != null) {
+                items.add(known);
             }
         }
         return items;
+    }
+
+    /** Returns null for a value that a lenient codec drops. */
+    private @Nullable Object readIfKnown(Part part, Object parsed) {
+        try {
+            return part.item.fromProto(parsed);
+        } catch (FormatException e) {
+            if (isExact || !e.isUnknown()) {
+                throw e;
+            }
+            return null;
+        }
     }
 }

@@ -48,8 +48,9 @@ public final class RecordCodec<T> {
     }
 
     /**
-     * A codec for queries, which keeps the order of sets and maps. It ignores unknown fields. For an unknown enum
-     * value, it drops the innermost list item or map entry that contains the value. If there is none, decoding fails.
+     * A codec for queries and results, which keeps the order of sets and maps. It ignores unknown fields. For an
+     * unknown enum value, it drops the innermost optional field, list item or map entry that contains the value. If
+     * there is none, decoding fails.
      *
      * @param type must be {@code T}, with its generic arguments
      * @throws IllegalStateException if the type and the message do not match

@@ -11,7 +11,7 @@ import java.util.List;
 public final class ResultCodec {
 
     private static final RecordCodec<CommandResult> CODEC =
-            RecordCodec.exact(CommandResult.class, ResultsProto.CommandResult.getDefaultInstance());
+            RecordCodec.lenient(CommandResult.class, ResultsProto.CommandResult.getDefaultInstance());
 
     private ResultCodec() {}
 

@@ -57,8 +57,8 @@ import org.jspecify.annotations.Nullable;
  * The new state depends only on the old state, the command and its index: no clock, no randomness, no I/O, no iteration
  * over unsorted maps.
  *
- * <p>It is also the same in every version. So applying a command composes no sentence, and reads no default: those
- * come with the command. The checks here only order concurrent commands. {@code RecordedLogsTest} enforces this.
+ * <p>It is also the same in every version. So applying a command composes no sentence, and each duration comes with
+ * the command. The remaining rules are part of the format: ADR 13 lists them, and {@code RecordedLogsTest} fixes them.
  *
  * <h2>Threads</h2>
  *

@@ -1,6 +1,7 @@
 package io.heliograph.fsm;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
@@ -9,6 +10,8 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
+import io.heliograph.kv.Limits;
+import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +20,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -76,11 +82,30 @@ class RecordedLogsTest {
                         Map.entry(KnownServer.MAX_GTID_SET_LENGTH, 4_000),
                         Map.entry(Command.MAX_REASON, 1_000),
                         Map.entry(Command.MAX_BY, 400),
+                        Map.entry(Limits.MAX_KEY_BYTES, 512),
+                        Map.entry(Limits.MAX_VALUE_BYTES, 524_288),
+                        Map.entry(HostPort.MAX_HOST, 253),
                         Map.entry(Command.MAX_ALIAS, 128),
                         Map.entry(Command.MAX_PREFIX_BYTES, 100),
                         Map.entry(Command.MAX_SUBMIT, 500),
                         Map.entry(Command.Batch.MAX_COMMANDS, 100))
                 .forEach(bound -> assertThat(bound.getKey()).as(WHAT_TO_DO).isEqualTo(bound.getValue()));
+    }
+
+    @Test
+    void when_a_key_or_host_has_punctuation_then_only_the_released_characters_are_accepted() {
+        assertThat(punctuationAcceptedBy(Limits::checkKey)).as(WHAT_TO_DO).isEqualTo("+,-./:=@_~");
+        assertThat(punctuationAcceptedBy(host -> new HostPort(host, 1)))
+                .as(WHAT_TO_DO)
+                .isEqualTo("-._");
+    }
+
+    private static String punctuationAcceptedBy(Consumer<String> check) {
+        return IntStream.range(0, 128)
+                .filter(c -> !Character.isLetterOrDigit(c))
+                .mapToObj(Character::toString)
+                .filter(each -> catchThrowable(() -> check.accept("a" + each + "b")) == null)
+                .collect(Collectors.joining());
     }
 
     private void replay(Path file) throws IOException {

@@ -84,8 +84,6 @@ public record ServerStatus(
     public static final String RECEIVER_STATE = "receiver_state";
     /** The key in {@link #settings} for the seconds between two attempts of a receiver to connect. */
     public static final String CONNECT_RETRY = "connect_retry";
-    /** The key in {@link #settings} for the number of the error with which the applier has stopped; 0 for none. */
-    public static final String APPLIER_ERROR = "applier_error";
     /** The key in {@link #settings} for the delay of a replica in seconds. */
     public static final String DELAY = "delay";
 
@@ -173,7 +171,8 @@ public record ServerStatus(
             boolean isApplying,
             int lagSeconds,
             @LocalOnly GtidSet retrieved,
-            String error) {
+            String error,
+            boolean hasApplierError) {
 
         private static final Pattern NETWORK_ERROR =
                 Pattern.compile("Can't connect|Lost connection|Unknown server host|Too many connections");
@@ -187,7 +186,7 @@ public record ServerStatus(
         }
 
         public static Source of(String id, String host, int port, boolean isReceiving) {
-            return new Source(id, host, port, isReceiving, true, true, -1, GtidSet.NONE, "");
+            return new Source(id, host, port, isReceiving, true, true, -1, GtidSet.NONE, "", false);
         }
 
         /**
@@ -271,7 +270,8 @@ public record ServerStatus(
                                 each.isApplying,
                                 seconds,
                                 each.retrieved,
-                                each.error))
+                                each.error,
+                                each.hasApplierError))
                         .toList());
     }
 
@@ -688,7 +688,7 @@ public record ServerStatus(
     }
 
     public boolean hasApplierError() {
-        return !settings.getOrDefault(APPLIER_ERROR, "0").equals("0");
+        return sources.stream().anyMatch(Source::hasApplierError);
     }
 
     /** Whether it has the {@link Flavor#readOnlyVariable} set. */

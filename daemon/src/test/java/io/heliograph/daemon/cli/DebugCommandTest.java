@@ -256,15 +256,15 @@ class DebugCommandTest {
     void when_there_are_thousands_of_clusters_then_the_latest_are_reported_and_the_others_are_counted()
             throws Exception {
         try (TestNode node = TestNode.alone()) {
-            IntStream.rangeClosed(1, 3_000).forEach(number -> node.state.setMaster("c" + number, "db1:" + number));
+            IntStream.rangeClosed(1, 6_000).forEach(number -> node.state.setMaster("c" + number, "db1:" + number));
 
             done("debug " + archive() + " -e http://127.0.0.1:" + node.port());
 
             JsonNode report = StreamingJson.parse(entries().getOrDefault("nodes/dc1.json", ""));
-            assertThat(report.at("/clusters/0/recorded/alias").asText()).isEqualTo("c3000");
+            assertThat(report.at("/clusters/0/recorded/alias").asText()).isEqualTo("c6000");
             assertThat(report.path("clustersOmitted").asInt())
                     .isPositive()
-                    .isEqualTo(3_000 - report.path("clusters").size());
+                    .isEqualTo(6_000 - report.path("clusters").size());
         }
     }
 

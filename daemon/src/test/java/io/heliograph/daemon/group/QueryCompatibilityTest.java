@@ -139,14 +139,18 @@ class QueryCompatibilityTest {
         assertThat(merged(unreachable, unreachable)).isEqualTo(ProbeResult.State.UNREACHABLE);
         assertThat(merged(unreachable, newer)).isEqualTo(ProbeResult.State.NOT_PROBED);
         assertThat(newer.clusters().get("orders")).containsOnlyKeys(new HostPort("db2", 3306));
+        assertThat(newer.clusters().get("orders").values())
+                .allMatch(probe -> probe.isReachable() && probe.server().blockedWrites() == null);
         assertThat(newer.hooks()).containsExactly(Hook.PRE_FAILOVER);
     }
 
-    /** The golden report, with an unknown hook, and with this state for db1. */
+    /** The golden report, with this state for db1, an unknown hook, and an unknown cause of blocked writes on db2. */
     private static Report reportWithState(int state) throws IOException {
         String file = "observations-response.txtpb";
         QueriesProto.ObservationsResponse golden = (QueriesProto.ObservationsResponse) golden(file);
         QueriesProto.ProbeResult probe = golden.getClustersOrThrow("orders").getServersOrThrow(DB1.toString());
+        QueriesProto.ProbeResult.Builder blocked = probe.toBuilder();
+        blocked.getServerBuilder().getBlockedWritesBuilder().setCauseValue(NEWER);
         Message changed = golden.toBuilder()
                 .addHooksValue(NEWER)
                 .putClusters(
@@ -155,7 +159,7 @@ class QueryCompatibilityTest {
                                 .putServers(
                                         DB1.toString(),
                                         probe.toBuilder().setStateValue(state).build())
-                                .putServers("db2:3306", probe)
+                                .putServers("db2:3306", blocked.build())
                                 .build())
                 .build();
         return (Report) DIRECTIONS.get(file).codec.decode(changed.toByteArray());

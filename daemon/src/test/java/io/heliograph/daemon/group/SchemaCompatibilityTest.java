@@ -3,6 +3,7 @@ package io.heliograph.daemon.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.EnumDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Descriptors.GenericDescriptor;
@@ -71,7 +72,8 @@ class SchemaCompatibilityTest {
                 .isEmpty();
         assertThat(inOldTypes)
                 .filteredOn(member -> member.self.getFile() != QueriesProto.getDescriptor()
-                        && (member.level() == FormatLevel.FIRST || member.level() != FormatLevel.SUPPORTED.highest()))
+                        && (member.level() <= FormatLevel.RELEASED
+                                || member.level() != FormatLevel.SUPPORTED.highest()))
                 .as("Earlier builds stop at these. Give them the next level in FormatLevel.SUPPORTED." + GUIDE)
                 .isEmpty();
         if (Boolean.getBoolean("heliograph.write-formats")) {
@@ -98,8 +100,7 @@ class SchemaCompatibilityTest {
                 SnapshotProto.getDescriptor(),
                 QueriesProto.getDescriptor())) {
             file.getMessageTypes().forEach(message -> addFields(message, members));
-            file.getEnumTypes().forEach(type -> type.getValues()
-                    .forEach(value -> members.add(new Member(type, value, value.getNumber(), ""))));
+            file.getEnumTypes().forEach(type -> addValues(type, members));
         }
         return members;
     }
@@ -116,5 +117,10 @@ class SchemaCompatibilityTest {
             members.add(new Member(message, field, field.getNumber(), ": " + label + type));
         }
         message.getNestedTypes().forEach(nested -> addFields(nested, members));
+        message.getEnumTypes().forEach(type -> addValues(type, members));
+    }
+
+    private static void addValues(EnumDescriptor type, List<Member> members) {
+        type.getValues().forEach(value -> members.add(new Member(type, value, value.getNumber(), "")));
     }
 }

@@ -130,9 +130,7 @@ final class StatusQueries {
             "Exec_Master_Log_Pos",
             ServerStatus.APPLIED_SOURCE_POSITION,
             "SQL_Delay",
-            ServerStatus.DELAY,
-            "Last_SQL_Errno",
-            ServerStatus.APPLIER_ERROR);
+            ServerStatus.DELAY);
 
     /**
      * MySQL passes each transaction through one of two caches. MariaDB's DDL bypasses them, but is counted in its
@@ -438,9 +436,8 @@ final class StatusQueries {
                 isApplying,
                 lag(row.get(flavor.column("Seconds_Behind_Source"))),
                 flavor.gtids(row.getOrDefault(flavor.column("Retrieved_Gtid_Set"), "")),
-                receives.equals("Yes")
-                        ? row.getOrDefault("Last_SQL_Error", "")
-                        : row.getOrDefault("Last_IO_Error", ""));
+                receives.equals("Yes") ? row.getOrDefault("Last_SQL_Error", "") : row.getOrDefault("Last_IO_Error", ""),
+                !row.getOrDefault("Last_SQL_Errno", "0").equals("0"));
     }
 
     /** Returns -1 for NULL, and for a value that is not an int. */
@@ -480,7 +477,8 @@ final class StatusQueries {
                 true,
                 lag(row.get("lag")),
                 GtidSet.NONE,
-                "");
+                "",
+                false);
         String id = row.getOrDefault("id", "");
         return new ServerStatus(
                 id,

@@ -44,7 +44,9 @@ public record ClusterView(
     public enum Basis {
         /** This node's periodic probes. They can be seconds old, and differ in age. */
         OWN_PROBES,
-        /** The periodic probes of a majority of the nodes, without variables and relay log positions. */
+        /**
+         * The periodic probes of a majority of the nodes. Only this node's own have variables and relay log positions.
+         */
         MAJORITY,
         /** Direct reads, each on the connection that holds the server's lock. Only these justify a statement. */
         LOCKED_READS,

@@ -1472,7 +1472,8 @@ public final class SimServer {
                 isApplying,
                 isApplying && (isConnected || (!isMariaDb && !relayLog.isEmpty())) ? lag : -1,
                 isMariaDb ? gtids(lastReceived) : gtids(retrieved).subtract(gtids(beforeRetrieved)),
-                isConnected ? applierError : receiverError);
+                isConnected ? applierError : receiverError,
+                !applierError.isEmpty());
     }
 
     /** Whether another server has the same id. */
@@ -1541,7 +1542,6 @@ public final class SimServer {
             if (source != null) {
                 settings.put(ServerStatus.CONNECT_RETRY, Long.toString(Math.max(1, connectRetryMillis / 1000)));
                 settings.put(ServerStatus.DELAY, Long.toString(delayMillis / 1000));
-                settings.put(ServerStatus.APPLIER_ERROR, applierError.isEmpty() ? "0" : "1062");
             }
             if (!isMariaDb) {
                 settings.put("gtid_mode", hasGtids ? "ON" : "OFF");

@@ -79,6 +79,7 @@ final class Wire {
                 source.isApplying(),
                 source.lagSeconds(),
                 GtidSet.NONE,
-                source.error());
+                source.error(),
+                source.hasApplierError());
     }
 }

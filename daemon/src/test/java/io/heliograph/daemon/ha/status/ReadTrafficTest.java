@@ -39,7 +39,8 @@ class ReadTrafficTest {
             DB3, replica("three", DB2, WRITTEN, true, 0)));
 
     private static ProbeResult replica(String id, HostPort from, GtidSet gtids, boolean isApplying, int lagSeconds) {
-        Source source = new Source("", from.host(), from.port(), true, true, isApplying, lagSeconds, WRITTEN, "");
+        Source source =
+                new Source("", from.host(), from.port(), true, true, isApplying, lagSeconds, WRITTEN, "", false);
         return ProbeResult.reachable(false, from, true)
                 .withStatus(ServerStatus.of(id, "b", gtids).with(false, List.of(source)));
     }

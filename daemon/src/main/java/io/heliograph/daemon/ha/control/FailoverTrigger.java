@@ -91,10 +91,21 @@ final class FailoverTrigger {
         String cause =
                 "the master " + (mayHaveLostCommits ? ServerClauses.MAY_HAVE_LOST_COMMITS : "restarted read-only");
         return assessment.mayRepromoteMaster()
+                        && !(mayHaveLostCommits && isHeldByAbort())
                         && minimum.isPresent()
                         && plan.blockers().isEmpty()
                 ? Optional.of(automatic(minimum.get(), cause).with(outage).with(Fact.REPROMOTION))
                 : Optional.empty();
+    }
+
+    /** Whether the operator has aborted the replacement of this master, and the cooldown of that abort lasts. */
+    private boolean isHeldByAbort() {
+        Reparent last = cluster.reparentOrNull();
+        return last != null
+                && last.isFailover()
+                && last.to().equals(last.from())
+                && cluster.restrictions().cooldownUntil() > now.millis()
+                && last.timeline().stream().anyMatch(step -> step.event() == Step.Event.ABORTED_BY_CALLER);
     }
 
     private Optional<Reparent> ofDeadMaster() {

@@ -48,7 +48,7 @@ class AbortDryRunScenarioTest extends Scenario {
     }
 
     @Test
-    void when_a_restarted_master_would_be_replaced_during_the_cooldown_then_the_dry_run_says_so() {
+    void when_the_replacement_of_a_restarted_master_is_aborted_then_it_waits_for_the_cooldown_as_the_dry_run_says() {
         startWithMasterThatDoesNotFlush();
         db1.powerOff();
         db1.restart(true);
@@ -56,10 +56,10 @@ class AbortDryRunScenarioTest extends Scenario {
         sim.run(10); // until the leader has applied the entry
         String effects = dryRunThenAbort();
 
+        sim.expectAlways("the abort is to hold", 10_000, () -> !sim.cluster().isReparenting());
+        assertThat(effects).contains("cooldown").doesNotContain("would begin at once", "is dead", "writable again");
+        heliograph("acknowledge orders");
         expectFailover();
-        assertThat(effects)
-                .contains("may have lost commits", "would begin at once")
-                .doesNotContain("is dead", "writable again", "would be blocked");
     }
 
     @Test

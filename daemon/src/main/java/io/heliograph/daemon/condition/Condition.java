@@ -43,7 +43,7 @@ public enum Condition {
     NO_QUORUM(Impact.NO_FAILOVER, "has no quorum"),
     SEVERAL_GROUPS(Impact.WRONG_MASTER, "is in another group"),
     STATE_MISMATCH(Impact.WRONG_MASTER, "has found nodes with different states"),
-    DATA_CENTRE_UNREACHABLE(Impact.LATE_MASTERS, "and its data centre are down, or cut off"),
+    DATA_CENTRE_UNREACHABLE(Impact.LATE_MASTERS, "is down or cut off, as a whole data centre"),
     NODE_DOWN(Impact.LATE_MASTERS, "is out of service"),
     DNS_FAILURE(Impact.UNRELIABLE_LOOKUP, "has a problem with the name of a master"),
     PROBES_LATE(Impact.NONE_YET, "is overloaded"),

@@ -39,7 +39,8 @@ public final class Advice {
     public static final Remedy MASTER_FIRST = Remedy.of(
             "Leave this server as it is until the cluster has a working master. It may have the newest writes.");
     public static final Remedy START_REPLICAS =
-            Remedy.of("Leave the master read-only. Start every replica that is down.");
+            Remedy.of("Leave the master read-only. Start every replica that is down, or repair the network to it."
+                    + " If all replicas respond, and writes do not resume, no safe step is left.");
     public static final Remedy ONLY_THE_APPLIER = Remedy.of("Repair only its applier, and leave its source as it is.");
     public static final Remedy SHRINK_POOLS =
             Remedy.of("Find the clients that hold the connections, and shrink their pools. Or raise max_connections.");
@@ -77,9 +78,9 @@ public final class Advice {
             return start(replica);
         }
         return view.get(replica).state() == ProbeResult.State.REFUSING
-                ? Remedy.of("Start " + master + " first, and " + replica + " afterwards.")
-                : Remedy.of(
-                        "Repair the network to " + replica + ". If that server is down, start " + master + " first.");
+                ? Remedy.of("Start " + master + ", the master, first. Start " + replica + " afterwards.")
+                : Remedy.of("Repair the network to " + replica + ", or start the master " + master
+                        + ". If both servers are down, start the master first.");
     }
 
     public static Remedy checkMaster(HostPort master) {
@@ -143,7 +144,9 @@ public final class Advice {
     }
 
     public static Remedy startReplication(String alias, HostPort server) {
-        return Remedy.of("Unless it was stopped on purpose, start its replication.", Commands.rejoin(alias, server));
+        return Remedy.of(
+                "Start the replication of " + server + ", unless it was stopped on purpose.",
+                Commands.rejoin(alias, server));
     }
 
     public static Remedy startApplier(HostPort server) {
@@ -166,7 +169,8 @@ public final class Advice {
     public static Remedy rebuild(String alias, HostPort server) {
         return Remedy.of(
                 "Replace the data of " + server
-                        + " with a copy. Any errant transactions are saved first, which needs hooks.pre-rebuild.",
+                        + " with a copy. Any errant transactions are saved first."
+                        + " If the rebuild hooks are not set up, restore it by hand, as the runbook errant-transactions describes.",
                 Commands.rebuild(alias, server));
     }
 
@@ -191,7 +195,7 @@ public final class Advice {
                         "End the session that holds the lock. If it belongs to a backup, that backup fails.",
                         Commands.mysql(master, "kill " + blocked.holder()))
                 : Remedy.of(
-                        "Find the session that holds the lock, and end it with KILL.",
+                        "Find the session that holds the lock, and end it with KILL. Its last statement began before the writes stopped.",
                         Commands.mysql(master, Flavor.ofId(status.id()).findLockHolder()));
     }
 

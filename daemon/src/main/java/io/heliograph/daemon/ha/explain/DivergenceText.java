@@ -20,7 +20,7 @@ public final class DivergenceText {
     public static String recorded(Verdict.Cause cause) {
         return switch (cause) {
             case ERRANT_TRANSACTIONS -> "has had errant transactions";
-            case SKIPPED_TRANSACTIONS -> "has lacked transactions of its own";
+            case SKIPPED_TRANSACTIONS -> "was seen to lack transactions with its own id, which replication skips";
             case DUPLICATE_ID -> "has had the id of the master, and may have skipped or added transactions";
             case DIVERGED_DONOR -> "was copied from a server that diverged meanwhile";
             case RESTORED_GROUP -> "was incomplete in the snapshot from which the group was restored";

@@ -91,7 +91,7 @@ public final class TimelineText {
         return candidate + " lacks at least " + count + " of " + master + ": " + lost
                 + (areUnacknowledged
                         ? ". No application was told that they had committed"
-                        : ". Save them before a server that has them is rebuilt");
+                        : ". If a server still has them, save them before it is rebuilt");
     }
 
     /** @param proof {@link #FENCED_BY_HOOK} or {@link #portRefused} */

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.status;
 
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Remedy;
+import io.heliograph.command.Reparent;
 import io.heliograph.command.ServerState;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
@@ -96,11 +97,7 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
                             : Advice.unblockWrites(master(), at(master()).server())
                                     .or(promoteReplica()));
             case UNCONFIRMED_MASTER -> ofUnconfirmedMaster(found, server);
-            case DATA_CHANGED -> found.withRemedy(Advice.stopChangedServer(server)
-                    .or(
-                            server.equals(master()) || stateOf(server).isIncomplete()
-                                    ? Advice.acceptData(alias(), server)
-                                    : Advice.publish(cluster, server, false)));
+            case DATA_CHANGED -> ofChangedServer(found, server);
             case SPLIT_BRAIN, WRITABLE_REPLICA -> ofWritable(found, server);
             case DEAD_REPLICA -> found.withRemedy(Advice.bringBack(server, master(), view));
             case REPLICATION_STOPPED, ERRANT_TRANSACTIONS -> server.equals(master())
@@ -153,13 +150,32 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
                     .withRemedy(Advice.findNewestServer(alias()).or(Advice.failover(alias())));
         }
         // After an abort or a restore, the published master can still be a replica. Detaching it discards its relay
-        // log, which the view lacks.
+        // log, which the view lacks. Only a reparent has checked that the relay log is applied.
         boolean hasSource = !at(master()).server().sources().isEmpty();
-        return !hasSource && hasNewestWrites(master())
-                ? found.withRemedy(Advice.makeWritable(master(), false, true))
+        Reparent last = cluster.reparentOrNull();
+        boolean isChosenByReparent = last != null && !last.to().equals(last.from());
+        return (!hasSource || isChosenByReparent) && hasNewestWrites(master())
+                ? found.withRemedy(Advice.makeWritable(master(), hasSource, true))
                 : found.withFact(ConditionText.MAY_LACK_WRITES)
                         .withRemedy(
                                 Advice.findNewestServer(alias()).or(Advice.makeWritable(master(), hasSource, false)));
+    }
+
+    private ActiveCondition ofChangedServer(ActiveCondition found, HostPort server) {
+        boolean isReadOnlyMaster = server.equals(master()) && !at(server).writable();
+        if (isReadOnlyMaster
+                && cluster.policy().isAutomatic()
+                && Durability.mayHaveLostCommits(cluster, view)
+                && !hasChangedIdentity(server)) {
+            // A crash explains the loss. If the operator stopped this master, the next advice would be to start it.
+            return ofReadOnlyMaster(ActiveCondition.of(Condition.MASTER_READ_ONLY, found.message(), Remedy.NONE));
+        }
+        return found.withImpact(isReadOnlyMaster ? Impact.NO_WRITES : found.impact())
+                .withRemedy(Advice.stopChangedServer(server)
+                        .or(
+                                server.equals(master()) || stateOf(server).isIncomplete()
+                                        ? Advice.acceptData(alias(), server)
+                                        : Advice.publish(cluster, server, false)));
     }
 
     private ActiveCondition ofUnconfirmedMaster(ActiveCondition found, HostPort server) {

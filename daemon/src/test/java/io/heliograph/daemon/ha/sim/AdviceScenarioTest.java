@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.condition.Impact;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
@@ -75,6 +76,9 @@ class AdviceScenarioTest extends Scenario {
 
         sim.expectAlways("the master is to stay read-only", REACTION_MILLIS, () -> !safeCommand()
                 .contains("read_only"));
+        assertThat(sim.cluster().isReparenting())
+                .as("the aborted failover has started again")
+                .isFalse();
         expectRecoveryBySafeSteps(liveness::isServed);
         assertThat(sim.master()).isNotSameAs(db2);
     }
@@ -92,6 +96,29 @@ class AdviceScenarioTest extends Scenario {
         sim.expectAlways("the master is to stay read-only", REACTION_MILLIS, () -> !safeCommand()
                 .contains("read_only"));
         assertThat(lastResort()).isEqualTo("heliograph failover orders");
+    }
+
+    @Test
+    void when_the_nodes_have_seen_the_commit_that_a_restart_truncates_then_the_advice_is_not_to_stop_the_master() {
+        startWithDb2AsMaster(Setup.semiSync(MARIADB, 4));
+        sim.applications.isIdle = true;
+        sim.run(1_000);
+        last.restart(true); // makes the leader record the positions of all servers
+        sim.run(REACTION_MILLIS);
+        reconnect = sim.network.isolate(List.of(Network.host(last)));
+        sim.run(5_000);
+
+        db2.kill();
+        db2.truncate(3);
+        db2.setTruncatesAtRecovery(true);
+        db2.restart(true);
+        sim.applications.isIdle = false;
+        sim.run(REACTION_MILLIS);
+
+        assertThat(sim.status().worst().impact()).isEqualTo(Impact.NO_WRITES);
+        assertThat(sim.status().message()).contains("lacks transactions that it had before");
+        assertThat(lastResort()).endsWith("--force");
+        expectRecoveryBySafeSteps(liveness::isServed);
     }
 
     @Test

@@ -1143,7 +1143,7 @@ public final class SimServer {
     }
 
     /** Removes transactions from the end of the binary log, and from the data. */
-    private void truncate(int count) {
+    void truncate(int count) {
         if (count == 0) {
             return;
         }

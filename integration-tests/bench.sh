@@ -52,7 +52,9 @@ done
 
 [[ "$parts," =~ ^((single|mass|detected|monitoring|failovers|work|capacity|growth|etcd|kubernetes),)+$ ]] ||
   fail "--parts must be single, mass, detected, monitoring, failovers, work, capacity, growth, etcd or kubernetes, not '$parts'"
-[ -z "$former" ] || git -C "$root" cat-file -e "$former^{commit}" 2>/dev/null || fail "--former must be a commit, not '$former'"
+# shellcheck source=former-build.sh
+. "$here/former-build.sh"
+[ -z "$former" ] || require_commit "$former"
 
 # shellcheck source=build-runner.sh
 . "$here/build-runner.sh"
@@ -88,7 +90,7 @@ fi
 # The API and the configuration differ between commits, so the former commit runs its own benchmark.
 work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT
-git -C "$root" archive "$former" | tar -x -C "$work"
+export_commit "$former" "$work"
 ln -s "$here/.servers" "$work/integration-tests/.servers"
 former_bench="$work/integration-tests/bench.sh"
 [ -x "$former_bench" ] || fail "commit $former has no integration-tests/bench.sh"

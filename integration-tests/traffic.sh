@@ -4,6 +4,7 @@
 #   integration-tests/traffic.sh [--seed N] [--minutes M] [--semi-sync] [--no-fence] [--hook | --common | --reparent [--async] [--server S]]
 #                                [--picture FILE] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --endurance N [--seed N] [--server S] [--logs DIRECTORY] [--no-build]
+#   integration-tests/traffic.sh --upgrade [--former COMMIT|DIRECTORY] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --pools [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --production [--server S] [--async] [--steps STEP,...] [--rows N] [--logs DIRECTORY] [--no-build]
 #
@@ -44,7 +45,13 @@
 # --endurance N kills, freezes or cuts off the master of a semi-sync cluster N times, with automatic failover and rebuild, and no operator.
 # Each fault ends after the failover, and each round when all servers are healthy and the cluster is protected. The last line reads
 # "rounds=… acknowledged=… lost=0 split-brain=0 checksums=equal rebuilds=… saved-files=…". The exit code is 0 if it has these three
-# values, and every round healed. MariaDB needs mariadb-backup, which install-servers.sh installs.
+# values, every round healed, and no node stopped. MariaDB needs mariadb-backup, which install-servers.sh installs.
+#
+# --upgrade sets the same cluster up on MariaDB, with a former build. It upgrades two nodes, rolls them back, and upgrades all three. While
+# the versions are mixed, each build leads a switchover and a failover. The last line and the exit code are those of --endurance. The run
+# also fails if the digests of two nodes differ, or if both builds have the same version.
+#
+#   --former F  a commit to build, or the directory of a distribution; by default, the commit in integration-tests/upgrade-from
 #
 # --pools runs HikariCP with Connector/J through HAProxy, a DNS name and a Kubernetes Service, during a switchover, a crash and a hang. It
 # prints the outage of each pool. The exit code is 0 if every writer followed the master, the reader returned to a replica, and no
@@ -70,6 +77,8 @@ classpath_file="$here/target/test-classpath.txt"
 seed=
 minutes=2
 rounds=
+upgrade=no
+former=
 pools=no
 production=no
 production_option=
@@ -91,7 +100,7 @@ fail() {
 
 while [ $# -gt 0 ]; do
   case "$1" in
-    --seed | --minutes | --endurance | --server | --picture | --logs | --steps | --rows) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
+    --seed | --minutes | --endurance | --server | --picture | --logs | --steps | --rows | --former) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
     --minutes | --picture | --no-fence | --hook | --common) scenario_option="$1" ;;&
     --steps | --rows) production_option="$1" ;;&
     --endurance)
@@ -99,6 +108,8 @@ while [ $# -gt 0 ]; do
       rounds="$2" practice=reparent
       options+=("$1" "$2") && shift
       ;;
+    --upgrade) upgrade=yes practice=reparent ;;
+    --former) former="$2" && shift ;;
     --pools) pools=yes practice=reparent && options+=(--pools yes) ;;
     --production) production=yes practice=reparent ;;
     --steps) steps="$2" && shift ;;
@@ -134,6 +145,20 @@ elif [ -n "$production_option" ]; then
   fail "$production_option needs --production"
 fi
 [ "$async" = no ] || scenario_option=--async
+# shellcheck source=former-build.sh
+. "$here/former-build.sh"
+if [ "$upgrade" = yes ]; then
+  [ -z "$rounds$scenario_option" ] || fail "--upgrade excludes ${scenario_option:---endurance}"
+  [[ "$pools" = no && "$production" = no && "$server" = mariadb ]] || fail "--upgrade excludes --pools, --production and --server"
+  former="${former:-$(cat "$here/upgrade-from")}"
+  if [ -d "$former" ]; then
+    [ -x "$former/bin/heliograph" ] || fail "--former $former is no distribution: it lacks bin/heliograph"
+  else
+    require_commit "$former"
+  fi
+elif [ -n "$former" ]; then
+  fail "--former needs --upgrade"
+fi
 [ -z "$rounds" ] || [ -z "$scenario_option" ] || fail "--endurance excludes $scenario_option"
 [ "$pools" = no ] || [ -z "$rounds$scenario_option" ] || fail "--pools excludes ${scenario_option:---endurance}"
 [ "$practice$async" != reparentno ] || semi_sync=yes
@@ -153,6 +178,7 @@ done
 length="$minutes minutes"
 [ -z "$rounds" ] || length="$rounds rounds"
 [ "$pools" = no ] || length=pools
+[ "$upgrade" = no ] || length="upgrade from $former"
 [ "$production" = no ] || length=production
 printf 'seed %s, %s, %s, %s, semi-sync: %s\n' "$seed" "$length" "$practice" "$server" "$semi_sync"
 
@@ -161,6 +187,11 @@ printf 'seed %s, %s, %s, %s, semi-sync: %s\n' "$seed" "$length" "$practice" "$se
   flock 9
   # shellcheck source=build-runner.sh
   . "$here/build-runner.sh"
+  if [ "$upgrade" = yes ]; then
+    [ -d "$former" ] || former="$(distribution_of "$former")" || exit
+    options+=(--upgrade-to "$distribution")
+    distribution="$(realpath "$former")"
+  fi
 } 9<"$here/build-runner.sh"
 
 prefix="heliograph-traffic-$$"

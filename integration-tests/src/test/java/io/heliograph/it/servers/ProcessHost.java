@@ -38,7 +38,7 @@ public final class ProcessHost implements ServerHost {
     }
 
     /** Changes the words of the command line for the next start. */
-    void replaceInCommand(Map<String, String> replacements) {
+    public void replaceInCommand(Map<String, String> replacements) {
         command = command.stream()
                 .map(word -> replacements.getOrDefault(word, word))
                 .toList();

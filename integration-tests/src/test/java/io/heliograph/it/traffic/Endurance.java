@@ -29,6 +29,7 @@ import org.awaitility.core.ConditionTimeoutException;
 /**
  * Kills, freezes or cuts off the master again and again, and waits each time until the cluster has healed itself. After
  * the set-up, only the applications write to a server, and the nodes get no request that changes anything.
+ * {@link RollingUpgrade} runs the same rounds and checks, between its own steps.
  */
 final class Endurance {
 
@@ -36,7 +37,9 @@ final class Endurance {
         KILL,
         FREEZE,
         /** Of the master's whole data centre, with its node. */
-        CUT;
+        CUT,
+        /** No fault, so it is never drawn. */
+        SWITCHOVER;
 
         String title() {
             return name().toLowerCase(Locale.ROOT);
@@ -52,6 +55,11 @@ final class Endurance {
         long redundancyMicros() {
             return episode.toMicros() - episode.fromMicros();
         }
+    }
+
+    /** What happens between the set-up and the final checks. Fails the run with an {@link IllegalStateException}. */
+    interface Steps {
+        void run() throws IOException, SQLException;
     }
 
     private static final Duration TIMEOUT = Duration.ofMinutes(4);
@@ -93,22 +101,29 @@ final class Endurance {
         direct = Application.direct(master, WRITE_PAUSE);
     }
 
-    /**
-     * Returns whether every round has healed, no acknowledged row is lost, no two masters have acknowledged rows, and
-     * all checksums are equal.
-     */
+    /** Runs rounds with random faults; see {@link #run(Steps)}. */
     boolean run(int count, Random random) throws IOException, SQLException {
-        try {
-            awaitRedundancy();
+        return run(() -> {
             for (Fault fault : draw(count, random)) {
                 rounds.add(runRound(fault));
             }
+        });
+    }
+
+    /**
+     * Returns whether every round has healed, no node has stopped, no acknowledged row is lost, no two masters have
+     * acknowledged rows, and all checksums are equal.
+     */
+    boolean run(Steps steps) throws IOException, SQLException {
+        try {
+            awaitRedundancy();
+            steps.run();
             writers().forEach(Application::close);
             awaitReplicas();
-        } catch (ConditionTimeoutException | SQLException e) {
+        } catch (ConditionTimeoutException | IllegalStateException | SQLException e) {
             System.out.println(heliograph.describe());
             System.out.println(heliograph.statusAndTimelines());
-            System.out.printf("problem: not healed after %d complete rounds: %s%n", rounds.size(), e.getMessage());
+            System.out.printf("problem after %d complete rounds: %s%n", rounds.size(), e.getMessage());
             return false;
         }
         return report();
@@ -118,7 +133,7 @@ final class Endurance {
     private static List<Fault> draw(int count, Random random) {
         List<Fault> faults = new ArrayList<>();
         while (faults.size() < count) {
-            List<Fault> next = new ArrayList<>(List.of(Fault.values()));
+            List<Fault> next = new ArrayList<>(List.of(Fault.KILL, Fault.FREEZE, Fault.CUT));
             Collections.shuffle(next, random);
             faults.addAll(next);
         }
@@ -126,6 +141,14 @@ final class Endurance {
     }
 
     // ---- one round
+
+    void failOver() throws IOException, SQLException {
+        rounds.add(runRound(Fault.KILL));
+    }
+
+    void switchOver() throws IOException, SQLException {
+        rounds.add(runRound(Fault.SWITCHOVER));
+    }
 
     private Round runRound(Fault fault) throws IOException, SQLException {
         DataCentre old = master;
@@ -140,7 +163,7 @@ final class Endurance {
         long from = Application.now();
         try {
             begin(fault, old);
-            await("a failover", () -> {
+            await("a new master", () -> {
                 master = heliograph.master().orElse(old);
                 return master != old;
             });
@@ -156,7 +179,8 @@ final class Endurance {
         JsonNode rebuild = heliograph.lastRebuild(old);
         Round round = new Round(
                 fault,
-                new Safety.Episode(name, from, to, old.number(), master.number(), true, OptionalLong.empty()),
+                new Safety.Episode(
+                        name, from, to, old.number(), master.number(), fault != Fault.SWITCHOVER, OptionalLong.empty()),
                 connected.stream()
                         .mapToLong(application -> Evidence.longestPause(application.acknowledged(), from, to))
                         .max()
@@ -185,6 +209,12 @@ final class Endurance {
                 links.cut(Part.DATABASES, centre);
                 links.cut(Part.NODES, centre);
             }
+            case SWITCHOVER -> {
+                JsonNode response = heliograph.switchOverTo(centres.get(centre.number() % centres.size()));
+                if (!response.has("revision")) {
+                    throw new IllegalStateException("the switchover has failed: " + response);
+                }
+            }
         }
     }
 
@@ -193,11 +223,12 @@ final class Endurance {
             case KILL -> supervisor.release(centre.database());
             case FREEZE -> centre.database().process().resume();
             case CUT -> links.heal();
+            case SWITCHOVER -> {}
         }
     }
 
     /** The nodes' word is not enough: each replica must also apply a row that was written afterwards. */
-    private void awaitRedundancy() throws SQLException {
+    void awaitRedundancy() throws SQLException {
         await("three healthy servers and a protected cluster", () -> heliograph.isFullyRedundant(master));
         awaitWrites(proxied);
         awaitReplicas();
@@ -207,17 +238,21 @@ final class Endurance {
         TrafficRun.awaitReplicas(centres, master);
     }
 
-    private static void awaitWrites(List<Application> applications) {
+    private void awaitWrites(List<Application> applications) {
         long since = Application.now();
         await("a write of each application", () -> applications.stream().allMatch(each -> each.hasWrittenSince(since)));
     }
 
-    private static void await(String what, Callable<Boolean> condition) {
+    /** Fails at once if a node stops. */
+    void await(String what, Callable<Boolean> condition) {
         Awaitility.await(what)
                 .atMost(TIMEOUT)
                 .pollInterval(POLL_INTERVAL)
                 .pollInSameThread()
-                .until(condition);
+                .until(() -> {
+                    heliograph.checkRunning();
+                    return condition.call();
+                });
     }
 
     private List<Application> writers() {

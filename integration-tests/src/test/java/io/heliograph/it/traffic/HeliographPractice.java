@@ -27,6 +27,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -64,6 +65,9 @@ final class HeliographPractice implements Practice {
     private final List<DataCentre> centres;
     private final TestDirectory directory = TestDirectory.create("traffic");
     private final Map<Integer, ProcessHost> nodes = new TreeMap<>();
+    /** The start script of each node. */
+    private final Map<DataCentre, Path> scripts = new HashMap<>();
+
     private final HttpClient http;
     private final boolean hasHook;
     private final boolean reparents;
@@ -146,6 +150,7 @@ final class HeliographPractice implements Practice {
             Files.writeString(file, moreStores.getOrDefault(centre, ""), StandardOpenOption.APPEND);
             List<String> command = new ArrayList<>(centre.inside());
             command.addAll(List.of(Distribution.script().toString(), "server", "--config", file.toString()));
+            scripts.put(centre, Distribution.script());
             nodes.put(centre.number(), new ProcessHost(TestDirectory.create("node-" + centre), command));
         }
         List<String> bootstrap = new ArrayList<>(centres.get(0).inside());
@@ -514,6 +519,36 @@ final class HeliographPractice implements Practice {
     @Override
     public void restart(DataCentre centre) {
         nodes.get(centre.number()).start();
+    }
+
+    /** Stops a node as its service manager would, and starts it from this start script. Does not wait for it. */
+    void restartWith(DataCentre centre, Path script) {
+        checkRunning();
+        ProcessHost node = nodes.get(centre.number());
+        node.terminate();
+        node.replaceInCommand(Map.of(scripts.get(centre).toString(), script.toString()));
+        scripts.put(centre, script);
+        node.start();
+    }
+
+    /** @throws IllegalStateException if a node has stopped */
+    void checkRunning() {
+        nodes.forEach((number, node) -> {
+            if (!node.isAlive()) {
+                throw new IllegalStateException(
+                        DataCentre.id(number) + " has stopped with exit code " + node.awaitExit());
+            }
+        });
+    }
+
+    /** The report of a node about itself; an empty object if the node does not respond. */
+    JsonNode node(DataCentre at) {
+        return send(request(at, "/v1/node").GET().build());
+    }
+
+    /** The status of the group as one node shows it; an empty object if the node does not respond. */
+    JsonNode status(DataCentre at) {
+        return send(request(at, "/v1/status").GET().build());
     }
 
     /** Last lines of the logs of each node and database server, and what each node sees. */

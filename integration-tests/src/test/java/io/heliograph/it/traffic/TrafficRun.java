@@ -27,9 +27,9 @@ public final class TrafficRun {
 
     /**
      * Exit codes: 0 if no row was written to a wrong server, no wrong master was published, and everything recovered;
-     * if Heliograph reparents, the rules of {@link Safety} must hold, too. With {@code --endurance}, see
-     * {@link Endurance#run}; with {@code --pools}, {@link Pools#run}; with {@code --production},
-     * {@link Production#run}.
+     * if Heliograph reparents, the rules of {@link Safety} must hold, too. With {@code --endurance} or
+     * {@code --upgrade-to}, see {@link Endurance#run}; with {@code --pools}, {@link Pools#run}; with
+     * {@code --production}, {@link Production#run}.
      *
      * @param arguments pairs of option and value, which {@code traffic.sh} has checked
      */
@@ -44,7 +44,7 @@ public final class TrafficRun {
                 options.get("--server"),
                 isSemiSync,
                 isReparenting,
-                options.containsKey("--endurance"),
+                options.containsKey("--endurance") || options.containsKey("--upgrade-to"),
                 options.containsKey("--production"));
         List<AutoCloseable> parts = new ArrayList<>();
         int status = 1;
@@ -85,8 +85,13 @@ public final class TrafficRun {
         HeliographPractice heliograph = new HeliographPractice(centres, false, true, true, false, hooks, Map.of());
         parts.add(heliograph);
         parts.add(() -> saveLogs(options, heliograph));
-        return new Endurance(centres, new Links(CENTRES, true), heliograph, supervisor, hooks)
-                .run(Integer.parseInt(options.get("--endurance")), new Random(Long.parseLong(options.get("--seed"))));
+        Endurance endurance = new Endurance(centres, new Links(CENTRES, true), heliograph, supervisor, hooks);
+        if (options.containsKey("--upgrade-to")) {
+            return endurance.run(
+                    new RollingUpgrade(centres, heliograph, endurance, Path.of(options.get("--upgrade-to"))));
+        }
+        return endurance.run(
+                Integer.parseInt(options.get("--endurance")), new Random(Long.parseLong(options.get("--seed"))));
     }
 
     private static boolean runProduction(

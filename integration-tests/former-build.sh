@@ -30,6 +30,7 @@ distribution_of() (
     root="$work" maven -Dmaven.test.skip=true -pl daemon -am package
     mkdir -p "$here/target/former"
     mv "$work/daemon/target/heliograph" "$built" || fail "cannot move the distribution to $built"
+    "$built/bin/heliograph" warm-up >&2 || fail "cannot create the class archives of $built"
   fi
   echo "$built"
 )

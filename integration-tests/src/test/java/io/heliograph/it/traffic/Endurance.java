@@ -211,7 +211,8 @@ final class Endurance {
             }
             case SWITCHOVER -> {
                 JsonNode response = heliograph.switchOverTo(centres.get(centre.number() % centres.size()));
-                if (!response.has("revision")) {
+                // 504: the switchover is still running, and the round waits for it
+                if (!response.has("revision") && response.path("status").asInt() != 504) {
                     throw new IllegalStateException("the switchover has failed: " + response);
                 }
             }

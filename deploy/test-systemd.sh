@@ -50,7 +50,7 @@ await operate cluster add orders 127.0.0.1:3306
 run sh -c 'cd /etc/heliograph && cp -a heliograph.yaml /root && sed -i "s/^raft:/raft:\n  election-timeout: 900ms/" heliograph.yaml'
 run systemctl reload heliograph || fail "a valid configuration is not loaded"
 await run sh -c 'systemctl status heliograph | grep -q "Restart needed for: raft.election-timeout"'
-await status_contains "dc1/configuration needs a restart"
+await status_contains "dc1 does not use its new configuration"
 run sh -c 'cp -a /root/heliograph.yaml /etc/heliograph && echo "unknown: 1" >>/etc/heliograph/heliograph.yaml'
 ! run systemctl reload heliograph 2>/dev/null || fail "reload accepts an invalid configuration"
 await status_contains "sudo -u heliograph heliograph check-config --config /etc/heliograph/heliograph.yaml"

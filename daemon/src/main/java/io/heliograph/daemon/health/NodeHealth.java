@@ -27,7 +27,7 @@ public record NodeHealth(MemberStatus status, List<ActiveCondition> ownCondition
     private static final int MAX_OLD_MASTERS = 3;
 
     private static final Remedy REPAIR_STORE =
-            Remedy.of("Repair the store. The node updates it as soon as it accepts writes.");
+            Remedy.of("Repair the store, or the node's access to it. The node then catches up by itself.");
     private static final Remedy ADOPT = Remedy.of("See which group has written there.", "heliograph adopt --dry-run")
             .or(Remedy.ofLastResort(
                     "If no other group uses this store, take it over on its node.",

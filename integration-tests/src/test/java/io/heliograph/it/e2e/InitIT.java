@@ -131,6 +131,7 @@ class InitIT {
 
         Files.writeString(files().resolve("dc2/heliograph.yaml"), "topolgy: {}\n", StandardOpenOption.APPEND);
         await().atMost(DataCentres.SOON)
-                .untilAsserted(() -> assertThat(command("status").stdout()).contains("dc2/configuration has an error"));
+                .untilAsserted(() -> assertThat(command("status").stdout())
+                        .contains("dc2 does not use its new configuration", "would not start again"));
     }
 }

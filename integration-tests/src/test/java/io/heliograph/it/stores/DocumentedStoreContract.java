@@ -99,7 +99,7 @@ abstract class DocumentedStoreContract {
         await().atMost(SOON).until(this::lastError, error -> error.contains("the watch keeps failing"));
         assertThat(Distribution.cli(List.of("status", "--endpoint=" + node().httpUri()))
                         .stdout())
-                .contains("dc1/store reports an error");
+                .contains("WARNING: dc1/store", "reports an error", cause);
         assertThat(lastError()).contains(cause);
     }
 

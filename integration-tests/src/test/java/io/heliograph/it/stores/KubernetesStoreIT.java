@@ -344,7 +344,7 @@ class KubernetesStoreIT {
             await().atMost(RECOVERY)
                     .untilAsserted(() -> assertThat(Distribution.cli(List.of("status", "--endpoint=" + node.httpUri()))
                                     .stdout())
-                            .contains("orders in dc1/k8s", "loopback"));
+                            .contains("CRITICAL: dc1/k8s", "cannot publish orders", "loopback"));
 
             node.publish("orders", "192.0.2.2:3306").orThrow();
             awaitEndpoints("192.0.2.2 3306");

@@ -238,6 +238,7 @@ public final class Daemon implements AutoCloseable {
                 () -> log.status().lastContact(),
                 () -> log.barrier(configuration.http().requestTimeout()),
                 configuration.kv().masterPrefix());
+        delivery.writeAfter(() -> log.awaitApplied(configuration.raft().electionTimeout()));
         delivery.start();
         controller.start();
         parts.add(PeriodicTask.start("delivery-check", DeliveryCheck.PAUSE, controller::undeliverable));

@@ -33,6 +33,13 @@ public interface ReplicatedLog extends AutoCloseable {
     CompletableFuture<Long> barrier(Duration timeout);
 
     /**
+     * Waits until this node has applied the entries that it knows to be committed. It asks no other node.
+     *
+     * @return completes with the index of the last of them; exceptionally on timeout
+     */
+    CompletableFuture<Long> awaitApplied(Duration timeout);
+
+    /**
      * Waits until this node has applied everything that the leader knows to be committed. Appends nothing, unlike
      * {@link #barrier}; the read is therefore not linearizable: a leader that lost its quorum less than two election
      * timeouts ago still responds.

@@ -55,6 +55,7 @@ public final class Delivery implements AutoCloseable {
     private volatile String masterPrefix = "";
     private volatile Supplier<Duration> lastContact = () -> Duration.ZERO;
     private volatile Supplier<CompletableFuture<?>> barrier = () -> CompletableFuture.completedFuture(null);
+    private volatile Supplier<CompletableFuture<?>> applied = () -> CompletableFuture.completedFuture(null);
 
     private final Map<String, DeliveryTimes> times = new ConcurrentHashMap<>();
     /** {@code NODE/STORE} by the name of each store of which this node is the standby writer. */
@@ -146,6 +147,17 @@ public final class Delivery implements AutoCloseable {
         masterPrefix = prefix;
         lastContact = since;
         barrier = catchUp;
+    }
+
+    /**
+     * Makes the workers wait for the state machine before each step. Otherwise, a node that catches up from the log
+     * would write masters that its next entries replace.
+     *
+     * @param caughtUp completes when the committed entries that this node has are applied; exceptionally if that takes
+     *     too long
+     */
+    public void writeAfter(Supplier<CompletableFuture<?>> caughtUp) {
+        applied = caughtUp;
     }
 
     /** Makes a store wait {@link #LAST_STORE_DELAY} before it writes a change, if there are others. */
@@ -255,6 +267,7 @@ public final class Delivery implements AutoCloseable {
                 if (worker.awaitWork() && writesLast(worker)) {
                     Thread.sleep(LAST_STORE_DELAY.toMillis());
                 }
+                applied.get().exceptionally(timeout -> null).join();
                 Duration pause = step(
                         worker,
                         () -> standbyFor(worker.store().name()).isPresent()

@@ -358,4 +358,9 @@ public final class FakeLog implements ReplicatedLog {
         isClosed = true;
         status = new RaftStatus(self, RaftRole.INACTIVE, 3, null, false, Duration.ZERO, 0, 0, 0);
     }
+
+    @Override
+    public CompletableFuture<Long> awaitApplied(Duration timeout) {
+        return CompletableFuture.completedFuture(status().lastApplied());
+    }
 }

@@ -679,6 +679,11 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     }
 
     @Override
+    public CompletableFuture<Long> awaitApplied(Duration timeout) {
+        return applied.await(status().commitIndex(), timeout);
+    }
+
+    @Override
     public RaftStatus status() {
         RaftNode opened = node;
         return opened == null

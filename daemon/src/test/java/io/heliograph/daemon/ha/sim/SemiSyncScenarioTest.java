@@ -192,7 +192,7 @@ class SemiSyncScenarioTest extends Scenario {
         db1.kill();
         expectNoPromotion(10_000);
 
-        assertThat(sim.status().worst().remedy().step()).contains("db1:3306 first");
+        assertThat(sim.status().worst().remedy().step()).contains("start the master first");
         assertThat(lastResort()).endsWith("--force");
     }
 

@@ -170,7 +170,7 @@ public record ServerStatus(
             boolean isStarted,
             boolean isApplying,
             int lagSeconds,
-            @LocalOnly GtidSet retrieved,
+            GtidSet retrieved,
             String error,
             boolean hasApplierError) {
 
@@ -179,11 +179,6 @@ public record ServerStatus(
         private static final Pattern MYSQL_LAST_ATTEMPT = Pattern.compile("attempt (\\d+)/\\1\\b");
         private static final Pattern MARIADB_RETRIES =
                 Pattern.compile("retry-time: (\\d{1,9}) +maximum-retries: (\\d{1,9})");
-
-        /** Nodes do not send {@code retrieved} to each other. */
-        public Source {
-            retrieved = Objects.requireNonNullElse(retrieved, GtidSet.NONE);
-        }
 
         public static Source of(String id, String host, int port, boolean isReceiving) {
             return new Source(id, host, port, isReceiving, true, true, -1, GtidSet.NONE, "", false);
@@ -322,7 +317,7 @@ public record ServerStatus(
      * probed.
      */
     public RelayLog relayLog() {
-        return sources.isEmpty() ? RelayLog.EMPTY : flavor().relayLog(this);
+        return sources.isEmpty() || settings.isEmpty() ? RelayLog.EMPTY : flavor().relayLog(this);
     }
 
     /** Whether starting a replication thread would discard transactions that it has received. */

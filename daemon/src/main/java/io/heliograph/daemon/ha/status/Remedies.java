@@ -2,13 +2,13 @@ package io.heliograph.daemon.ha.status;
 
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Remedy;
-import io.heliograph.command.Reparent;
 import io.heliograph.command.ServerState;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.condition.Impact;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Prerequisite;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
 import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
 import io.heliograph.daemon.ha.explain.Advice;
@@ -144,17 +144,14 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
         if (blocker != null) {
             return found.withFact(blocker.message()).withRemedy(blocker.remedy());
         }
-        if (view.reachable().stream().anyMatch(server -> !server.equals(master()) && mayHideWrites(server))) {
+        if (view.reachable().stream().anyMatch(server -> !server.equals(master()) && hasNewerRelayLog(server))) {
             // a failover reads the relay logs
             return found.withFact(ConditionText.MAY_LACK_WRITES)
                     .withRemedy(Advice.findNewestServer(alias()).or(Advice.failover(alias())));
         }
-        // After an abort or a restore, the published master can still be a replica. Detaching it discards its relay
-        // log, which the view lacks. Only a reparent has checked that the relay log is applied.
+        // after an abort or a restore, the published master can still be a replica
         boolean hasSource = !at(master()).server().sources().isEmpty();
-        Reparent last = cluster.reparentOrNull();
-        boolean isChosenByReparent = last != null && !last.to().equals(last.from());
-        return (!hasSource || isChosenByReparent) && hasNewestWrites(master())
+        return hasNewestWrites(master())
                 ? found.withRemedy(Advice.makeWritable(master(), hasSource, true))
                 : found.withFact(ConditionText.MAY_LACK_WRITES)
                         .withRemedy(
@@ -192,29 +189,25 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
     }
 
     /**
-     * Whether a server has applied the writes of all others. Each of those must respond, and be read-only. An old
-     * master does not count if its failover was lossless.
+     * Whether a server has applied its own relay log and the writes of all other servers. Each of those must respond,
+     * and be read-only. An old master does not count if its failover was lossless.
      */
     private boolean hasNewestWrites(HostPort server) {
         GtidSet applied = at(server).server().executed();
-        return view.servers().keySet().stream()
-                .filter(other -> !other.equals(server))
-                .allMatch(other -> !at(other).writable()
-                        && (stateOf(other).hasNoAcknowledgedLoss()
-                                || (view.isReachable(other)
-                                        && !mayHideWrites(other)
-                                        && applied.contains(at(other).server().retrieved()))));
+        return at(server).server().isDrained()
+                && view.servers().keySet().stream()
+                        .filter(other -> !other.equals(server))
+                        .allMatch(other -> !at(other).writable()
+                                && (stateOf(other).hasNoAcknowledgedLoss()
+                                        || (view.isReachable(other)
+                                                && applied.contains(
+                                                        at(other).server().retrieved()))));
     }
 
-    /**
-     * Whether a replica's relay log, which the view lacks, may have writes that the master has lost in a restart. The
-     * master would have refused the receiver of such a replica.
-     */
-    private boolean mayHideWrites(HostPort server) {
-        return isMySql()
-                && Durability.hasRestarted(cluster, view)
-                && at(server).source() != null
-                && !at(server).receiving();
+    /** Whether a replica has received writes that neither it nor the master has applied. */
+    private boolean hasNewerRelayLog(HostPort server) {
+        ServerStatus replica = at(server).server();
+        return !at(master()).server().executed().contains(replica.retrieved().subtract(replica.executed()));
     }
 
     /** Whether the commits of the master wait for a semi-sync ACK. */
@@ -263,7 +256,7 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
     /** Whether a server has no source, or was left with an earlier master. */
     private boolean isDetached(HostPort server) {
         return !Replicas.isDownstreamOf(server, master(), view)
-                // the view lacks the relay log, in which a diverged replica can have its errant transactions
+                // a diverged replica can have its errant transactions only in its relay log
                 && (at(server).source() == null || !stateOf(server).isDiverged());
     }
 

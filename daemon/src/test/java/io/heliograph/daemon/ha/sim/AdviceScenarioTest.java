@@ -6,6 +6,7 @@ import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.condition.Impact;
+import io.heliograph.daemon.ha.explain.Advice;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
@@ -266,6 +267,9 @@ class AdviceScenarioTest extends Scenario {
     @Test
     void when_the_published_master_is_still_a_replica_then_no_safe_step_discards_its_relay_log() {
         start(Setup.asynchronous(MARIADB, 2).manual());
+        db2.setApplierBlocked(true);
+        sim.run(1_000);
+        db1.setTruncatesAtRecovery(true);
         db1.restart(true);
         sim.run(REACTION_MILLIS);
 
@@ -274,5 +278,41 @@ class AdviceScenarioTest extends Scenario {
         sim.expectAlways("the relay log is to stay", REACTION_MILLIS, () -> !safeCommand()
                 .contains("reset replica all"));
         assertThat(lastResort()).contains("reset replica all");
+    }
+
+    @Test
+    void when_only_a_relay_log_has_a_write_of_another_server_then_making_the_master_writable_is_no_safe_step() {
+        start(Setup.asynchronous(MARIADB, 3).manual().below(3, 2));
+        sim.applications.isIdle = true;
+        sim.run(1_000);
+        last.setApplierBlocked(true);
+        db2.writeAsAdmin(transaction -> {});
+        sim.expect("the write is in a relay log", 1_000, last::hasRelayLog);
+        db2.kill();
+        db2.truncate(1);
+        db2.restart(true);
+        sim.run(REACTION_MILLIS);
+
+        db1.beginReadOnly();
+
+        sim.expectAlways("the master is to stay read-only", REACTION_MILLIS, () -> !safeCommand()
+                .contains("read_only"));
+        assertThat(safeCommand()).isEqualTo("heliograph failover orders");
+        runShownCommand();
+        last.setApplierBlocked(false);
+        sim.applications.isIdle = false;
+        expectRecoveryBySafeSteps(liveness::isServed);
+        assertThat(sim.master()).isSameAs(last);
+    }
+
+    @Test
+    void when_an_applier_has_failed_then_the_advice_is_the_same_whichever_node_has_probed_it_last() {
+        startWithDb2AsMaster(Setup.semiSync(MARIADB, 4));
+        last.setApplierBroken(true);
+        sim.run(REACTION_MILLIS);
+
+        Remedy expected = Advice.repairApplier(Simulation.ALIAS, last.address());
+        sim.expectAlways("the advice is to correct the row", REACTION_MILLIS, () -> sim.status().conditions().stream()
+                .anyMatch(each -> each.remedy().equals(expected)));
     }
 }

@@ -60,26 +60,12 @@ final class Wire {
                 status.received(),
                 status.replicas(),
                 status.isWritable(),
-                status.sources().stream().map(Wire::transmit).toList(),
+                status.sources(),
                 status.replicationBlockers(),
                 status.promotionBlockers(),
                 status.failoverWarnings(),
                 status.findings(),
                 status.blockedWrites(),
                 Map.of());
-    }
-
-    private static ServerStatus.Source transmit(ServerStatus.Source source) {
-        return new ServerStatus.Source(
-                source.id(),
-                source.host(),
-                source.port(),
-                source.isReceiving(),
-                source.isStarted(),
-                source.isApplying(),
-                source.lagSeconds(),
-                GtidSet.NONE,
-                source.error(),
-                source.hasApplierError());
     }
 }

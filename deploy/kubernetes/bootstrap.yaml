@@ -1,4 +1,4 @@
-# Creates the group on the disk of heliograph-0, once, before the StatefulSet starts. See docs/how-to/kubernetes.md.
+# Creates the group on the disk of heliograph-0, once, before the StatefulSet starts. See docs/how-to/install-in-kubernetes.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -1,4 +1,4 @@
-# What a Kubernetes store needs in the namespace of its Services (docs/how-to/connect/kubernetes.md):
+# What a Kubernetes store needs in the namespace of its Services (docs/how-to/connect/kubernetes-service.md):
 #
 #   kubectl --namespace databases apply --filename role.yaml
 #

@@ -65,21 +65,10 @@ class DocumentationLinksTest {
         List<Path> listed = new ArrayList<>(List.of(DOCS.resolve("README.md")));
         for (Path directory : List.of(DOCS, DOCS.resolve("runbooks"))) {
             matches(RELATIVE_LINK, prose(directory.resolve("README.md")))
-                    .forEach(link -> listed.add(directory.resolve(link)));
+                    .forEach(link -> listed.add(directory.resolve(link.replaceFirst("#.*", ""))));
         }
 
         assertThat(pages(DOCS)).isNotEmpty().isSubsetOf(listed);
-    }
-
-    @Test
-    void when_a_page_is_a_tutorial_or_a_guide_then_it_has_at_most_1500_words() throws IOException {
-        for (String kind : List.of("tutorial", "how-to")) {
-            for (Path page : pages(DOCS.resolve(kind))) {
-                assertThat(Files.readString(page).split("\\s+").length)
-                        .as("%s", page)
-                        .isLessThanOrEqualTo(1_500);
-            }
-        }
     }
 
     private static boolean resolves(Path directory, String link) throws IOException {

@@ -311,9 +311,8 @@ public record ClusterSetup(
                 .map(ProbeResult::account)
                 .filter(account -> account.endsWith("@%"))
                 .distinct()
-                .map(
-                        account -> "the account " + account
-                                + " can log in from any host: restrict it to the addresses of the nodes (docs/how-to/database-logins.md)")
+                .map(account -> "the account " + account
+                        + " can log in from any host: restrict it to the addresses of the nodes (docs/how-to/tls.md)")
                 .toList();
     }
 

@@ -332,7 +332,7 @@ public record Configuration(
      * @param passwordFile File with the password of the user.
      * @param ca CA certificates of the servers (PEM). Without them, connections have no TLS.
      * @param certificate Certificate of this node (PEM), which the servers can require
-     *     ([database-logins.md](../how-to/database-logins.md)). Needs `ca` and `key`.
+     *     ([tls.md](../how-to/tls.md#protect-the-nodes-database-logins)). Needs `ca` and `key`.
      * @param key Private key of the certificate (PEM, not encrypted).
      * @param trustServerKeys Whether to send the password without TLS, encrypted with the RSA public key that the MySQL
      *     server presents. An attacker who takes over the server's address can then read the password.
@@ -431,7 +431,7 @@ public record Configuration(
      * @param blankWithoutQuorum After this time without a quorum, the node empties the keys of all masters in this
      *     store ([stores.md](../how-to/stores.md#an-isolated-data-centre)). Never if unset.
      * @param standbyFor Name of the same store on its own node, such as `dc3/consul`. This node then keeps it current,
-     *     too ([standby-writer.md](../how-to/standby-writer.md)).
+     *     too ([stores.md](../how-to/stores.md#give-a-store-a-standby-writer)).
      * @param layout keys and values of a master
      */
     public record StoreOptions(

@@ -268,7 +268,7 @@ class HaProxyIT {
             centres.register("pg", one.address());
             try (Proxy proxy = followConsul("dc3", "pg")) {
                 await("a master").atMost(SOON).until(() -> isOpen(proxy.port()));
-                String configuration = Documentation.blocks("docs/how-to/connect/pgbouncer.md", "ini")
+                String configuration = Documentation.blocks("docs/how-to/connect/other-proxies.md", "ini")
                         .get(0)
                         .replace("port=5432", "port=" + proxy.port() + " dbname=" + databaseOf(one));
                 try (PgBouncer bouncer = PgBouncer.start(configuration, one.user(), one.password());

@@ -48,7 +48,7 @@ final class Recipes {
         kubernetes = KubernetesApiServer.start(centre.inside());
         parts.add(kubernetes);
         kubernetes.startProxy(DataCentre.host(centre.number()));
-        addStore(block("kubernetes.md", "yaml")
+        addStore(block("kubernetes-service.md", "yaml")
                 .replace("https://10.0.1.9:6443", kubernetes.url())
                 .replace(
                         "/etc/heliograph/kubernetes",

@@ -11,7 +11,7 @@ public interface DurableFiles {
     /** Recovery advice that ends the error message about a damaged file. */
     String REJOIN =
             "; if a majority of the other members is left, move the data directory away and start this node again,"
-                    + " and the group sends all data; otherwise see docs/how-to/recovery.md";
+                    + " and the group sends all data; otherwise see docs/how-to/members.md";
 
     /** Returns the content of a file, null if it does not exist. */
     byte @Nullable [] read(String name) throws IOException;

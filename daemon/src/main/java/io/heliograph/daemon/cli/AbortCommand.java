@@ -15,8 +15,10 @@ import picocli.CommandLine.Parameters;
         name = "abort",
         description = {
             "End a running switchover, failover or rebuild.",
-            "A switchover that has not published its candidate rolls back. Otherwise the servers stay as they are."
-                    + " A server whose copy has begun stays incomplete."
+            "If a switchover has not published its new master yet, it is rolled back. In every"
+                    + " other case, the servers stay as they are, so the cluster may be left without a"
+                    + " writable master. If a rebuild has begun to copy data, its server stays out of service"
+                    + " until you rebuild it again."
         },
         footer = {"heliograph abort orders", "heliograph abort orders db1:3306 --dry-run"})
 final class AbortCommand extends ClientCommand {
@@ -28,8 +30,8 @@ final class AbortCommand extends ClientCommand {
             index = "1",
             arity = "0..1",
             paramLabel = "SERVER",
-            description = "End the rebuild of this server. You can omit it if only one rebuild is running, and there"
-                    + " was no switchover or failover in the last five minutes.")
+            description = "The server whose rebuild you want to end. You can omit it if only one rebuild is"
+                    + " running, and there was no switchover or failover in the last five minutes.")
     @Nullable
     String server;
 

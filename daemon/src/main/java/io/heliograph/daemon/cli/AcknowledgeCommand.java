@@ -9,7 +9,9 @@ import picocli.CommandLine.Parameters;
         name = "acknowledge",
         description = {
             "End the cooldown that follows an automatic failover.",
-            "If the master is dead, and nothing else blocks its failover, that failover starts at once."
+            "During the cooldown, which lasts an hour by default, the cluster does not fail over"
+                    + " automatically again. If the master is dead and nothing else blocks its failover, this"
+                    + " command starts that failover at once."
         },
         footer = "heliograph acknowledge orders")
 final class AcknowledgeCommand extends WriteCommand {

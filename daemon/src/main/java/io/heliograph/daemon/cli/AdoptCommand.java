@@ -16,10 +16,12 @@ import picocli.CommandLine.Option;
 @Command(
         name = "adopt",
         description = {
-            "Adopt stores that hold newer revisions of an earlier group.",
-            "Raises the epoch of this group above theirs, and rewrites all keys.",
-            "After a restore, this also overwrites masters that are newer than the snapshot.",
-            "Also takes ownership of this node's stores that belong to another group."
+            "Take over stores that an earlier or another Raft group has written to.",
+            "Such stores reject this group's writes, for example after a restore. This command"
+                    + " makes the group's writes count as the newest ones, and rewrites all keys. If a store"
+                    + " belongs to another group, send the command to the node of that store.",
+            "After a restore, this also overwrites masters that are newer than the snapshot. Check"
+                    + " heliograph cluster list first."
         },
         footer = "heliograph adopt --dry-run")
 final class AdoptCommand extends ClientCommand {

@@ -34,9 +34,10 @@ import picocli.CommandLine.Option;
         name = "apply",
         description = {
             "Set the servers and settings of clusters from a file.",
-            "A setting that the file omits returns to its default, and an omitted server is no longer monitored. Never changes"
-                    + " the master of a registered cluster, and never ends a pause, maintenance or cooldown."
-                    + " Exits with 5 if some clusters fail."
+            "A setting that the file omits returns to its default, and a server that it omits is no"
+                    + " longer monitored. The command never changes the master of a registered cluster, and"
+                    + " never ends a pause, maintenance or cooldown. It exits with 5 if it could apply only"
+                    + " some of the clusters."
         },
         footer = {"heliograph apply -f clusters.yaml --dry-run", "heliograph apply -f clusters.yaml --prune"})
 final class ApplyCommand extends ClientCommand {
@@ -55,7 +56,8 @@ final class ApplyCommand extends ClientCommand {
             names = {"-f", "--file"},
             required = true,
             paramLabel = "FILE",
-            description = "The file of clusters, as cluster export prints it. Use - for standard input.")
+            description = "A file that describes clusters, in the format of heliograph cluster export. Use - to"
+                    + " read standard input.")
     Path file = Path.of("");
 
     @Option(names = "--dry-run", description = "Show what would happen, and change nothing.")
@@ -63,14 +65,15 @@ final class ApplyCommand extends ClientCommand {
 
     @Option(
             names = "--prune",
-            description =
-                    "Remove the clusters that are not in the file, as far as the token may change them. Their keys stay in the stores.")
+            description = "Also remove the clusters that are not in the file, if your token may change them."
+                    + " Their keys stay in the stores.")
     boolean prune;
 
     @Option(
             names = "--force",
-            description = "Proceed despite the refusals that name --force."
-                    + " They concern enabling automatic failover, and removing a server.")
+            description = "Override the checks whose error message offers --force. This turns automatic failover"
+                    + " on despite ignorable blockers. It also removes a replica that may still send semi-sync"
+                    + " ACKs, which ends the cluster's protection against data loss.")
     boolean force;
 
     /** The items of {@link #DECLARATIONS}, by alias. */

@@ -16,7 +16,8 @@ import picocli.CommandLine.Mixin;
         name = "bootstrap",
         description = {
             "Create a new Raft group.",
-            "Run this once, on one node, while its server is stopped. The other members join the group when they start."
+            "Run this once, on one node, before you start heliograph server there. The other nodes"
+                    + " join the group when they start."
         },
         footer = "heliograph bootstrap --config /etc/heliograph/heliograph.yaml")
 final class BootstrapCommand extends CliCommand {

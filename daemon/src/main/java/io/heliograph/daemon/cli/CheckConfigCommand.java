@@ -13,7 +13,10 @@ import picocli.CommandLine.Mixin;
 /** {@code heliograph check-config}. */
 @Command(
         name = "check-config",
-        description = "Check a configuration file. The server may be running.",
+        description = {
+            "Check a node's configuration file.",
+            "The command changes nothing, so you can run it while the node is running."
+        },
         footer = "heliograph check-config --config dc1/heliograph.yaml")
 final class CheckConfigCommand extends CliCommand {
 

@@ -21,26 +21,34 @@ abstract class ChecklistCommand extends ClientCommand {
     /** Each of several rounds of queries waits for a server that hangs. */
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    @Parameters(index = "0", paramLabel = "ALIAS", arity = "0..1", description = ALIAS + " Optional with --file.")
+    @Parameters(
+            index = "0",
+            paramLabel = "ALIAS",
+            arity = "0..1",
+            description = ALIAS + " You can omit it with --file.")
     @Nullable
     String chosenAlias;
 
     @Option(
             names = {"-f", "--file"},
             paramLabel = "FILE",
-            description = "The file of clusters, as cluster export prints it. Its clusters need not be registered"
-                    + " yet. ALIAS or --master selects one of them. Needs the role admin.")
+            description = "A file that describes clusters, in the format of heliograph cluster export. Use it for"
+                    + " clusters that are not registered yet, and select one with ALIAS or --master. This"
+                    + " needs the role admin.")
     @Nullable
     Path file;
 
     @Option(
             names = "--master",
             paramLabel = "SERVER",
-            description = "With --file: the cluster's master, which the nodes cannot determine before they can log in.")
+            description = "The master of the cluster in --file. Name it if the nodes cannot log in to the servers"
+                    + " yet, and so cannot find the master themselves.")
     @Nullable
     String namedMaster;
 
-    @Option(names = "--rebuild", description = "Include what a rebuild needs; implied if automatic rebuild is on.")
+    @Option(
+            names = "--rebuild",
+            description = "Include what a rebuild needs. This is the default if automatic rebuild is on.")
     boolean rebuild;
 
     /**

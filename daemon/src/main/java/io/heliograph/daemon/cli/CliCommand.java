@@ -42,7 +42,7 @@ abstract class CliCommand implements Callable<Integer> {
     @Option(
             names = {"-o", "--output"},
             paramLabel = "FORMAT",
-            description = "Output format: text or json; default: text")
+            description = "The output format, text or json. Default: text.")
     @Nullable
     Output output;
 

@@ -27,7 +27,7 @@ abstract class ClientCommand extends CliCommand {
     private static final String ENDPOINTS_VARIABLE = "HELIOGRAPH_ENDPOINTS";
 
     /** Help text of the parameter ALIAS. */
-    static final String ALIAS = "Name of the cluster, as in its keys.";
+    static final String ALIAS = "The name of the cluster, such as orders.";
 
     static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(15);
 
@@ -36,8 +36,8 @@ abstract class ClientCommand extends CliCommand {
             paramLabel = "URL",
             split = ",",
             description = {
-                "URL of a node; several (repeat the option, or use commas) are tried in turn; default: $"
-                        + ENDPOINTS_VARIABLE + ", then cli.yaml, then",
+                "The URL of a node. To try several nodes in turn, repeat the option or use commas. The default"
+                        + " comes from $" + ENDPOINTS_VARIABLE + " or from cli.yaml, and is otherwise",
                 DEFAULT_ENDPOINT
             })
     @Nullable
@@ -46,35 +46,43 @@ abstract class ClientCommand extends CliCommand {
     @Option(
             names = "--timeout",
             paramLabel = "TIME",
-            description = "Request timeout: 750ms, 10s, 1m, or seconds; default: 15s")
+            description = "How long to wait for a response, such as 750ms, 10s or 1m. A number without a unit"
+                    + " means seconds. Default: 15s for most commands.")
     @Nullable
     String timeout;
 
     @Option(
             names = "--token-file",
             paramLabel = "FILE",
-            description = "File with the token; default: $HELIOGRAPH_TOKEN, or the file in $HELIOGRAPH_TOKEN_FILE")
+            description = "The file that contains your API token. By default, the token comes from"
+                    + " $HELIOGRAPH_TOKEN, or from the file that $HELIOGRAPH_TOKEN_FILE or cli.yaml names.")
     @Nullable
     Path tokenFile;
 
     @Option(
             names = "--ca",
             paramLabel = "FILE",
-            description = "CA certificates that verify the server (PEM). Default: Java's truststore")
+            description = "The CA certificates that verify the HTTPS server (PEM). Default: Java's truststore.")
     @Nullable
     Path ca;
 
-    @Option(names = "--certificate", paramLabel = "FILE", description = "Client certificate (PEM)")
+    @Option(
+            names = "--certificate",
+            paramLabel = "FILE",
+            description = "The client certificate to present to the node (PEM).")
     @Nullable
     Path certificate;
 
-    @Option(names = "--key", paramLabel = "FILE", description = "Private key of --certificate (PEM)")
+    @Option(
+            names = "--key",
+            paramLabel = "FILE",
+            description = "The private key of --certificate (PEM, not encrypted).")
     @Nullable
     Path privateKey;
 
     @Option(
             names = {"-v", "--verbose"},
-            description = "Print each request to standard error")
+            description = "Print each request to standard error.")
     boolean verbose;
 
     ApiClient api() {

@@ -19,8 +19,9 @@ import picocli.CommandLine.Parameters;
         name = "add",
         description = {
             "Register a cluster and publish its master.",
-            "With --server or --discover, the nodes also monitor its servers. Safe to repeat: the master of a registered"
-                    + " cluster is never changed, and no server is removed."
+            "With --server or --discover, the nodes also monitor the cluster's database servers."
+                    + " You can safely repeat the command, because it never changes the master of a registered"
+                    + " cluster, and never removes a server."
         },
         footer = {
             "heliograph cluster add orders db1:3306",
@@ -35,31 +36,33 @@ final class ClusterAddCommand extends WriteCommand {
     @Parameters(
             index = "1",
             paramLabel = "MASTER",
-            description = "The current master: HOST:PORT, or HOST:PORT@DC to declare its data centre.")
+            description = "The current master, as HOST:PORT. Write HOST:PORT@DC to declare its data centre, too.")
     String master = "";
 
     @Option(
             names = "--server",
             paramLabel = "SERVER[@DC]",
-            description = "Monitor this server. Repeat the option for each replica.")
+            description = "Monitor this server. Repeat the option for each replica. Add @DC to declare the"
+                    + " server's data centre, as in db2:3306@dc2.")
     List<String> servers = List.of();
 
     @Option(
             names = "--discover",
-            description = "Find the other servers by following replication. Prompts before the nodes log in to a server"
-                    + " that you did not name.")
+            description = "Find the other servers by following replication from the master. The command asks you"
+                    + " before the nodes log in to a server that you did not name.")
     boolean discover;
 
     @Option(
             names = "--yes",
-            description = "Do not prompt for confirmation."
-                    + " With --discover, the nodes then log in only to named or already monitored servers.")
+            description = "Do not prompt for confirmation. With --discover, the nodes then log in only to servers"
+                    + " that you have named or that they already monitor.")
     boolean yes;
 
     @Option(
             names = "--kind",
             paramLabel = "KIND",
-            description = "mysql, mariadb or postgresql. Default: unchanged, or mysql.")
+            description =
+                    "The kind of database: mysql, mariadb or postgresql. The default for a new cluster is" + " mysql.")
     @Nullable
     String kind;
 
@@ -70,8 +73,8 @@ final class ClusterAddCommand extends WriteCommand {
 
     @Option(
             names = "--force",
-            description = "Proceed despite the refusals that name --force."
-                    + " Registers a monitored cluster even if MASTER is read-only.")
+            description = "Override the checks whose error message offers --force. This registers a monitored"
+                    + " cluster even if MASTER is read-only.")
     boolean force;
 
     @Override

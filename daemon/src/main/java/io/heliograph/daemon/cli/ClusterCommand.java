@@ -35,7 +35,8 @@ final class ClusterCommand {
     static final class ListAll extends ClientCommand {
         @Option(
                 names = "--consistent",
-                description = "Wait until the node has applied all committed changes; fails without a quorum.")
+                description = "Wait until the node has applied every committed change, so that the result is up to"
+                        + " date. This fails if the node has no quorum.")
         boolean consistent;
 
         @Override
@@ -98,13 +99,16 @@ final class ClusterCommand {
     /** {@code heliograph cluster remove}. */
     @Command(
             name = "remove",
-            description = "Remove a cluster. Its keys stay in the stores unless --delete-keys is given.",
+            description = {
+                "Remove a cluster from Heliograph.",
+                "Its keys stay in the stores, where they are no longer updated, unless you add" + " --delete-keys."
+            },
             footer = "heliograph cluster remove orders --delete-keys")
     static final class Remove extends WriteCommand {
         @Parameters(paramLabel = "ALIAS", description = ALIAS)
         String alias = "";
 
-        @Option(names = "--delete-keys", description = "Also delete its keys from every store.")
+        @Option(names = "--delete-keys", description = "Also delete the cluster's keys from every store.")
         boolean deleteKeys;
 
         @Override

@@ -13,7 +13,8 @@ import picocli.CommandLine.Parameters;
         name = "configure",
         description = {
             "Change the monitored servers or the failover settings of a cluster.",
-            "Changes only what is given, and never ends a cooldown. Repeat an option to name several servers."
+            "Settings that you do not name keep their values, and a running cooldown continues."
+                    + " Repeat an option to name several servers."
         },
         footer = {
             "heliograph cluster configure orders --auto-failover",
@@ -31,13 +32,15 @@ final class ClusterConfigureCommand extends WriteCommand {
     @Option(
             names = "--server",
             paramLabel = "SERVER[@DC]",
-            description = "Monitor this server. @DC declares its data centre, and @none clears that.")
+            description = "Monitor this server. Add @DC to declare its data centre, as in db2:3306@dc2, or @none"
+                    + " to remove the declaration.")
     List<String> servers = List.of();
 
     @Option(
             names = "--remove-server",
             paramLabel = "SERVER",
-            description = "Stop monitoring this server, after it has left the semi-sync set.")
+            description = "Stop monitoring this server. If the server sends semi-sync ACKs, the command first"
+                    + " waits until the master no longer relies on them.")
     List<String> removeServers = List.of();
 
     @Option(
@@ -46,93 +49,99 @@ final class ClusterConfigureCommand extends WriteCommand {
                     "Stop monitoring the cluster, and discard all its other settings. Its master stays published.")
     boolean noMonitor;
 
-    @Option(names = "--kind", paramLabel = "KIND", description = "mysql, mariadb or postgresql.")
+    @Option(names = "--kind", paramLabel = "KIND", description = "The kind of database: mysql, mariadb or postgresql.")
     @Nullable
     String kind;
 
     @Option(
             names = "--auto-failover",
             negatable = true,
-            description =
-                    "Fail over automatically when the master is dead. Sets the dynamic variables for that, and turns"
-                            + " semi-synchronous replication on unless there is a --max-data-loss.")
+            description = "Promote a replica automatically when the master is dead (beta). Heliograph sets the"
+                    + " server variables that this needs. It also turns semi-sync replication on, unless you"
+                    + " set --max-data-loss.")
     @Nullable
     Boolean autoFailover;
 
     @Option(
             names = "--auto-rebuild",
             negatable = true,
-            description =
-                    "Rebuild a master that a lossless failover has replaced, if it cannot rejoin. Needs hooks.pre-rebuild."
-                            + " Off by default, and after --no-auto-failover.")
+            description = "After a lossless failover, erase and rebuild the old master if it cannot rejoin as a"
+                    + " replica (beta). This needs hooks.pre-rebuild. It is off by default, and"
+                    + " --no-auto-failover also turns it off.")
     @Nullable
     Boolean autoRebuild;
 
     @Option(
             names = "--strict",
             negatable = true,
-            description =
-                    "Block writes while no replica can send a semi-sync ACK. Otherwise the master commits alone after five seconds,"
-                            + " without automatic failover, until a replica is back.")
+            description = "Block writes while no replica can send a semi-sync ACK. By default, the master"
+                    + " continues alone after five seconds, and there is no automatic failover until a replica"
+                    + " is back.")
     @Nullable
     Boolean strict;
 
     @Option(
             names = "--max-data-loss",
             paramLabel = "TIME|none",
-            description =
-                    "With asynchronous replication, an automatic failover promotes a replica only if it lacked at most this much when the master was last seen,"
-                            + " 3s to 50s. A master that is only cut off loses more, until it is fenced. With none, semi-synchronous replication must prove that nothing is lost.")
+            description = "Allow automatic failover with asynchronous replication. A replica is promoted only if"
+                    + " it was at most this far behind when the master was last seen (3s to 50s). A master"
+                    + " that is only cut off keeps accepting writes until it is fenced, and those writes are"
+                    + " lost, too. The default, none, requires semi-sync replication, so that nothing is lost.")
     @Nullable
     String maxDataLoss;
 
     @Option(
             names = "--failover-delay",
             paramLabel = "TIME|default",
-            description =
-                    "How long the master must be dead before an automatic failover, up to 10m; default and minimum: 1400ms.")
+            description = "How long the master must have been dead before an automatic failover starts, from"
+                    + " 1400ms (the default) to 10m.")
     @Nullable
     String failoverDelay;
 
     @Option(
             names = "--stall-timeout",
             paramLabel = "TIME|default",
-            description =
-                    "How long a master that hangs or is cut off may be silent, up to 10m; default and minimum: 3s. A longer failover delay takes its place.")
+            description = "How long a master that hangs or is cut off may stay silent before an automatic"
+                    + " failover starts, from 3s (the default) to 10m. If --failover-delay is longer, that"
+                    + " delay applies instead.")
     @Nullable
     String stallTimeout;
 
     @Option(
             names = "--cooldown",
             paramLabel = "TIME|default",
-            description = "How long an automatic failover blocks the next one, 0s to 30d; default: 1h.")
+            description = "How long to block further automatic failovers after one has happened, from 0s to 30d."
+                    + " Default: 1h.")
     @Nullable
     String cooldown;
 
     @Option(
             names = "--no-promote",
             paramLabel = "SERVER|none",
-            description = "Never promote this server. Replaces the current list.")
+            description = "Never promote this server. The servers that you name replace the current list, and"
+                    + " none empties it.")
     List<String> noPromote = List.of();
 
     @Option(
             names = "--prefer",
             paramLabel = "SERVER|none",
-            description = "Prefer this candidate, in the order given. Replaces the current list.")
+            description = "Prefer this server as the new master. Name your first choice first. The servers that"
+                    + " you name replace the current list, and none empties it.")
     List<String> prefer = List.of();
 
     @Option(
             names = "--same-dc-only",
             negatable = true,
-            description = "Fail over automatically only within the master's data centre. Every server needs a declared"
-                    + " data centre.")
+            description = "In an automatic failover, promote only a replica in the master's data centre. You must"
+                    + " declare every server's data centre with --server.")
     @Nullable
     Boolean sameDcOnly;
 
     @Option(
             names = "--force",
-            description = "Proceed despite the refusals that name --force."
-                    + " They concern enabling automatic failover, and removing a server.")
+            description = "Override the checks whose error message offers --force. This turns automatic failover"
+                    + " on despite ignorable blockers. It also removes a replica that may still send semi-sync"
+                    + " ACKs, which ends the cluster's protection against data loss.")
     boolean force;
 
     @Override

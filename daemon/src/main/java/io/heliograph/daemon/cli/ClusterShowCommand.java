@@ -13,7 +13,12 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph cluster show}. */
 @Command(
         name = "show",
-        description = "Show the master, settings, failover readiness, last timeline and replication tree of a cluster.",
+        description = {
+            "Show one cluster in detail.",
+            "The output has the master, the settings and the replication tree. It also says what"
+                    + " would happen if the master died now, and lists the steps of the last switchover or"
+                    + " failover."
+        },
         footer = "heliograph cluster show orders")
 final class ClusterShowCommand extends ClientCommand {
 

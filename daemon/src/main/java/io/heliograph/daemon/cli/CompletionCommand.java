@@ -47,7 +47,7 @@ final class CompletionCommand extends CliCommand {
         zsh
     }
 
-    @Parameters(paramLabel = "SHELL", description = "bash or zsh")
+    @Parameters(paramLabel = "SHELL", description = "Your shell, bash or zsh.")
     Shell shell = Shell.bash;
 
     @Override

@@ -12,7 +12,8 @@ final class ConfigOption {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "Configuration file; default: $HELIOGRAPH_CONFIG, or /etc/heliograph/heliograph.yaml")
+            description = "The node's configuration file. Default: $HELIOGRAPH_CONFIG, or else"
+                    + " /etc/heliograph/heliograph.yaml.")
     Path file = Path.of(System.getenv().getOrDefault("HELIOGRAPH_CONFIG", "/etc/heliograph/heliograph.yaml"));
 
     /**

@@ -7,7 +7,10 @@ import picocli.CommandLine.Option;
 /** The option {@code --yes}, and the prompt of a command that can lose data. */
 final class Confirmation {
 
-    @Option(names = "--yes", description = "Do not prompt for confirmation. Required without a terminal.")
+    @Option(
+            names = "--yes",
+            description = "Do not prompt for confirmation. You need this option when there is no terminal, as in"
+                    + " a script.")
     boolean yes;
 
     /**

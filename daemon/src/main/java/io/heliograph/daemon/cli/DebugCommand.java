@@ -35,9 +35,10 @@ import picocli.CommandLine.Parameters;
         name = "debug",
         description = {
             "Write an archive for a bug report.",
-            "It has the status, and each node's version, configuration, view of the servers and recent timelines. It leaves"
-                    + " out passwords, tokens, keys and the output of hooks, but it names hosts and users. Needs the role admin, and"
-                    + " works without a leader."
+            "The archive contains the group's status, and each node's version, configuration, view"
+                    + " of the servers and recent timelines. It leaves out passwords, tokens, private keys and"
+                    + " the output of hooks, but it names hosts and users. The command needs the role admin,"
+                    + " and works without a leader."
         },
         footer = {"heliograph debug", "heliograph debug incident.zip"})
 final class DebugCommand extends ClientCommand {
@@ -51,7 +52,7 @@ final class DebugCommand extends ClientCommand {
     @Parameters(
             paramLabel = "FILE",
             arity = "0..1",
-            description = "New ZIP file; must not exist. Default: heliograph-debug-TIME.zip")
+            description = "The ZIP file to create, which must not exist yet. Default: heliograph-debug-TIME.zip.")
     @Nullable
     Path file;
 

@@ -17,9 +17,10 @@ import picocli.CommandLine.Option;
         name = "doctor",
         description = {
             "Check that a cluster's servers have what Heliograph needs.",
-            "Covers monitoring, switchover and automatic failover of MySQL and MariaDB, and changes nothing. The exit code"
-                    + " is 1 if something is missing or could not be checked. To print the missing statements and options, use"
-                    + " heliograph generate."
+            "The command checks the accounts and settings that MySQL and MariaDB need for"
+                    + " monitoring, switchover and automatic failover. It changes nothing, and exits with 1 if"
+                    + " something is missing or could not be checked. To print the missing statements and"
+                    + " options, use heliograph generate."
         },
         footer = {"heliograph doctor orders", "heliograph doctor -f clusters.yaml"})
 final class DoctorCommand extends ChecklistCommand {

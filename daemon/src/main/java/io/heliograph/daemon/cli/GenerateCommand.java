@@ -33,7 +33,7 @@ final class GenerateCommand {
                 index = "1",
                 arity = "0..1",
                 paramLabel = "SERVER",
-                description = "The server, as HOST:PORT; default: the master.")
+                description = "The server, as HOST:PORT. Default: the master.")
         @Nullable
         String server;
 
@@ -73,8 +73,9 @@ final class GenerateCommand {
     @Command(
             name = "sql",
             description = {
-                "Print the statements that a server lacks.",
-                "Only the master gets statements for accounts, because they replicate. They contain passwords."
+                "Print the SQL statements that prepare a server for Heliograph.",
+                "Statements for accounts are printed only for the master, because the replicas get the"
+                        + " accounts through replication. These statements contain passwords."
             },
             footer = {
                 "heliograph generate sql orders | mysql --binary-mode -h db1",
@@ -89,29 +90,30 @@ final class GenerateCommand {
 
         @Option(
                 names = "--new-server",
-                description = "Print the nodes' accounts and the plugins for a server that does not replicate yet.")
+                description = "Print the statements for a server that does not replicate yet. They create the nodes'"
+                        + " accounts and install the plugins.")
         boolean newServer;
 
         @Option(
                 names = "--passwords",
                 paramLabel = "DIRECTORY",
-                description =
-                        "Where monitor.password, admin.password and replication.password are; default: beside cli.yaml.")
+                description = "The directory with the files monitor.password, admin.password and"
+                        + " replication.password. Default: the directory of cli.yaml.")
         @Nullable
         Path passwords;
 
         @Option(
                 names = "--user",
                 paramLabel = "NAME",
-                description = "Confirm that the statements may create or change this database user. Not needed for the"
-                        + " users that init has configured. Repeatable.")
+                description = "Confirm that the statements may create or change this database user. The users that"
+                        + " heliograph init has configured need no confirmation. You can repeat the option.")
         List<String> users = new ArrayList<>();
 
         @Option(
                 names = "--account-host",
                 paramLabel = "HOST",
-                description =
-                        "The host or host pattern of the nodes' accounts; default: each node's address. Repeatable.")
+                description = "The host, or host pattern, from which the nodes' accounts may log in. You can repeat"
+                        + " the option. Default: each node's address.")
         List<String> accountHosts = new ArrayList<>();
 
         /** Whether the script covers several clusters. The statements are then comments, and have no passwords. */
@@ -213,8 +215,8 @@ final class GenerateCommand {
     @Command(
             name = "option-file",
             description = {
-                "Print the settings to append to a server's option file.",
-                "Says on standard error whether the server needs a restart."
+                "Print the settings to append to a server's option file, such as my.cnf.",
+                "The command says on standard error whether the server needs a restart."
             },
             footer = "heliograph generate option-file orders db2:3306")
     static final class OptionFile extends Generator {

@@ -17,7 +17,10 @@ final class HelpCommand extends CliCommand {
 
     static final String TOPICS = "connection, exit-codes or orchestrator-client";
 
-    @Parameters(paramLabel = "TOPIC", arity = "0..*", description = "A topic or a command; default: list the commands.")
+    @Parameters(
+            paramLabel = "TOPIC",
+            arity = "0..*",
+            description = "The command or topic to explain. If you omit it, all commands are listed.")
     List<String> words = List.of();
 
     @Override

@@ -16,11 +16,11 @@ import picocli.CommandLine.Parameters;
         footer = {"heliograph history orders --limit 5", "heliograph history orders --timeline"})
 final class HistoryCommand extends ClientCommand {
 
-    @Parameters(paramLabel = "ALIAS", arity = "0..1", description = "Default: all clusters.")
+    @Parameters(paramLabel = "ALIAS", arity = "0..1", description = "The name of one cluster. Default: all clusters.")
     @Nullable
     String alias;
 
-    @Option(names = "--limit", paramLabel = "NUMBER", description = "Maximum number of entries; default: 20.")
+    @Option(names = "--limit", paramLabel = "NUMBER", description = "List at most this many changes. Default: 20.")
     int limit = 20;
 
     @Option(names = "--timeline", description = "Show the steps of each switchover and failover.")

@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
         name = "import-config",
         description = {
             "Convert an orchestrator.conf.json, or the clusters of a running orchestrator.",
-            "Lists the settings that could not be converted."
+            "The command lists the settings that it could not convert."
         },
         footer = {
             "heliograph import-config /etc/orchestrator.conf.json --to heliograph.yaml",
@@ -42,39 +42,40 @@ final class ImportConfigCommand extends CliCommand {
     @Parameters(
             paramLabel = "FILE",
             arity = "0..1",
-            description = "The orchestrator.conf.json; optional with --orchestrator.")
+            description = "The orchestrator.conf.json to convert. You can omit it with --orchestrator.")
     @Nullable
     Path file;
 
     @Option(
             names = "--orchestrator",
             paramLabel = "URL",
-            description =
-                    "Write a file for heliograph apply instead, with the clusters of this orchestrator. Logs in with"
-                            + " $ORCHESTRATOR_AUTH_USER and $ORCHESTRATOR_AUTH_PASSWORD.")
+            description = "Read the clusters of the orchestrator at this URL, and write a file for heliograph"
+                    + " apply instead of a node's configuration. The login comes from $ORCHESTRATOR_AUTH_USER"
+                    + " and $ORCHESTRATOR_AUTH_PASSWORD.")
     @Nullable
     String api;
 
     @Option(
             names = "--ca",
             paramLabel = "FILE",
-            description = "CA certificates that verify the server (PEM). Used with --orchestrator.")
+            description = "The CA certificates that verify the HTTPS server (PEM). Use this with --orchestrator.")
     @Nullable
     Path ca;
 
     @Option(
             names = "--to",
             paramLabel = "FILE",
-            description =
-                    "Write the configuration to this file, and secrets to files next to it that only you can read;"
-                            + " never overwrites files. Default: print the configuration, without secrets.")
+            description = "Write the result to this file. Secrets go into separate files beside it, which only"
+                    + " you can read. No file is ever overwritten. By default, the result is printed without"
+                    + " its secrets.")
     @Nullable
     Path to;
 
     @Option(
             names = "--group",
             paramLabel = "NAME",
-            description = "Name of the Raft group. It must be the same on every node; default: ${DEFAULT-VALUE}")
+            description =
+                    "The name of the Raft group. It must be the same on every node. Default:" + " ${DEFAULT-VALUE}.")
     String group = "masters";
 
     @Override

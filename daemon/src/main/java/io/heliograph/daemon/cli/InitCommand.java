@@ -23,7 +23,8 @@ import picocli.CommandLine.Parameters;
         name = "init",
         description = {
             "Create the certificates, tokens, database logins and configurations of a group.",
-            "Creates only what is missing. To add a node, repeat the command with all nodes and the new one."
+            "The command creates only the files that are missing. To add a node later, repeat the"
+                    + " command with the existing nodes and the new one."
         },
         footer = "heliograph init --group production dc1=10.0.1.5 dc2=10.0.2.5 dc3=10.0.3.5")
 final class InitCommand extends CliCommand {
@@ -35,34 +36,35 @@ final class InitCommand extends CliCommand {
             names = "--group",
             required = true,
             paramLabel = "NAME",
-            description = "Name of the Raft group. One group serves all database clusters.")
+            description = "The name of the Raft group. One group serves all your database clusters.")
     String group = "";
 
     @Option(
             names = "--directory",
             paramLabel = "DIRECTORY",
-            description = "Directory for the files; default: the name of the group.")
+            description = "The directory to write the files to. Default: the name of the group.")
     @Nullable
     Path directory;
 
     @Option(
             names = "--data-dir",
             paramLabel = "DIRECTORY",
-            description = "Data directory on each node; default: ${DEFAULT-VALUE}")
+            description = "The directory in which each node will keep its data. Default: ${DEFAULT-VALUE}.")
     String dataDir = "/var/lib/heliograph";
 
     @Option(
             names = "--database-ca",
             paramLabel = "FILE",
-            description =
-                    "CA of the database servers' certificates (PEM); also used for nodes that are added later. Without one, database connections have no TLS.")
+            description = "The CA certificate that verifies the database servers (PEM). Nodes that you add later"
+                    + " use it, too. Without it, the nodes connect to the databases without TLS.")
     @Nullable
     Path databaseCa;
 
     @Option(
             names = "--trust-server-keys",
-            description =
-                    "Let the nodes log in to MySQL without TLS. Use it on trusted networks only; MariaDB does not need it.")
+            description = "Let the nodes log in to MySQL without TLS. Use this only on a trusted network, because"
+                    + " an attacker who takes over a server's address can read the password. MariaDB does not"
+                    + " need this option.")
     boolean trustsServerKeys;
 
     @Option(
@@ -76,8 +78,9 @@ final class InitCommand extends CliCommand {
     @Parameters(
             arity = "1..*",
             paramLabel = "NODE=HOST",
-            description = "Every node of the group with its host name or IP address, for example dc1=10.0.1.5."
-                    + " The ports are 3000 for HTTP and 10008 for Raft; dc1=10.0.1.5:3001,10009 sets others.")
+            description = "Each node of the group with its host name or IP address, as in dc1=10.0.1.5. A node"
+                    + " uses port 3000 for HTTP and 10008 for Raft. To choose other ports, write"
+                    + " dc1=10.0.1.5:3001,10009.")
     List<String> nodes = List.of();
 
     @Override

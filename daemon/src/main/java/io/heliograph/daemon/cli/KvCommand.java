@@ -14,7 +14,11 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph kv}. */
 @Command(
         name = "kv",
-        description = "Read, write and delete plain entries.",
+        description = {
+            "Read keys, and write or delete keys of your own.",
+            "A key of your own, called a plain entry, belongs to no cluster. The nodes deliver it"
+                    + " to the stores as they deliver a master."
+        },
         footer = "heliograph kv list mysql/master",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {KvCommand.Get.class, KvCommand.Put.class, KvCommand.Delete.class, KvCommand.ListAll.class})
@@ -31,12 +35,13 @@ final class KvCommand {
             description = "Print the value of a key. On a terminal, control characters are replaced.",
             footer = "heliograph kv get mysql/master/orders")
     static final class Get extends ClientCommand {
-        @Parameters(paramLabel = "KEY", description = "Full key, with slashes.")
+        @Parameters(paramLabel = "KEY", description = "The whole key, with slashes between its parts.")
         String key = "";
 
         @Option(
                 names = "--consistent",
-                description = "Wait until the node has applied all committed changes; fails without a quorum.")
+                description = "Wait until the node has applied every committed change, so that the result is up to"
+                        + " date. This fails if the node has no quorum.")
         boolean consistent;
 
         @Override
@@ -51,9 +56,15 @@ final class KvCommand {
     }
 
     /** {@code heliograph kv put}. */
-    @Command(name = "put", description = "Set a key.", footer = "heliograph kv put app/mode read-only")
+    @Command(
+            name = "put",
+            description = {
+                "Set a key.",
+                "The key must be below a prefix that kv.entry-prefixes allows in the nodes'" + " configuration."
+            },
+            footer = "heliograph kv put app/mode read-only")
     static final class Put extends WriteCommand {
-        @Parameters(paramLabel = "KEY", description = "Full key, with slashes.")
+        @Parameters(paramLabel = "KEY", description = "The whole key, with slashes between its parts.")
         String key = "";
 
         @Parameters(paramLabel = "VALUE", description = "The new value.")
@@ -71,7 +82,7 @@ final class KvCommand {
             description = "Delete a key, or all remaining keys of a removed cluster.",
             footer = "heliograph kv delete app/mode")
     static final class Delete extends WriteCommand {
-        @Parameters(paramLabel = "KEY", description = "Full key, with slashes.")
+        @Parameters(paramLabel = "KEY", description = "The whole key, with slashes between its parts.")
         String key = "";
 
         @Override
@@ -86,14 +97,18 @@ final class KvCommand {
             description = "List the keys below a prefix.",
             footer = "heliograph kv list mysql/master --store consul")
     static final class ListAll extends ClientCommand {
-        @Parameters(paramLabel = "PREFIX", arity = "0..1", description = "Default: all keys.")
+        @Parameters(
+                paramLabel = "PREFIX",
+                arity = "0..1",
+                description = "A key prefix, such as mysql/master. Default: all keys.")
         String prefix = "";
 
         @Option(
                 names = "--store",
                 paramLabel = "NAME",
-                description = "Use only the store with this name."
-                        + " Reads the node's store instead of the replicated state. Every node has 'internal'.")
+                description = "Use only the store with this name. The command then lists what this store of the node"
+                        + " really holds, instead of what the group has committed. Every node has the store"
+                        + " 'internal'.")
         @Nullable
         String store;
 

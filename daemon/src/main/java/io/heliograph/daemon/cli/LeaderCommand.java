@@ -10,7 +10,7 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph leader}. */
 @Command(
         name = "leader",
-        description = "Print the leader.",
+        description = "Show which node is the Raft leader, or transfer leadership.",
         footer = "heliograph leader",
         subcommands = {LeaderCommand.Transfer.class})
 final class LeaderCommand extends ClientCommand {
@@ -37,7 +37,7 @@ final class LeaderCommand extends ClientCommand {
             footer = "heliograph leader transfer dc2")
     static final class Transfer extends ClientCommand {
 
-        @Parameters(paramLabel = "NODE", description = "Id of the new leader.")
+        @Parameters(paramLabel = "NODE", description = "The id of the node that should become the leader.")
         String to = "";
 
         @Override

@@ -35,9 +35,12 @@ import picocli.CommandLine.TypeConversionException;
 @Command(
         name = "heliograph",
         description = {
-            "Master discovery and failover for database clusters, across data centres.",
-            "Publishes each cluster's master to Consul, ZooKeeper, etcd, Kubernetes or a SQL table, and performs"
-                    + " switchover and failover of MySQL and MariaDB."
+            "Publish the master of each database cluster to every data centre.",
+            "Heliograph's nodes agree on each master through Raft, and write its address to the"
+                    + " stores that your proxies and applications read: Consul, ZooKeeper, etcd, Kubernetes or"
+                    + " a SQL table.",
+            "For MySQL and MariaDB, Heliograph can also perform switchovers and failovers."
+                    + " Publishing is stable. Automatic failover and rebuild are beta."
         },
         footerHeading = "%nExamples:%n",
         footer = {
@@ -52,16 +55,16 @@ import picocli.CommandLine.TypeConversionException;
         synopsisSubcommandLabel = "COMMAND",
         exitCodeListHeading = "%nExit codes:%n",
         exitCodeList = {
-            "0:done",
-            "1:refused or failed",
-            "2:invalid usage or configuration",
-            "3:not reachable, or no quorum",
-            "4:outcome unknown",
-            "5:apply: some clusters failed, and the others were applied",
-            "10:server: corrupted data, or a full or read-only disk",
-            "11:server: state machine failed, or state differs from a majority",
-            "12:server: empty node that knows no other member",
-            "13:server: data directory of an incompatible version"
+            "0:The command succeeded.",
+            "1:The command was refused, or failed.",
+            "2:The command line or the configuration is invalid.",
+            "3:No node was reachable, or there was no quorum. Nothing was changed.",
+            "4:The change may have been made (outcome unknown). Check before you repeat it.",
+            "5:The command apply failed for some clusters, and applied the others.",
+            "10:The node's data is corrupted, or its disk is full or read-only.",
+            "11:The node's state machine failed, or its state differs from that of the majority.",
+            "12:The node has no data, and its configuration lists no other member to join.",
+            "13:An incompatible version of Heliograph wrote the node's data directory."
         })
 public final class Main extends ClientCommand {
 
@@ -84,43 +87,44 @@ public final class Main extends ClientCommand {
     @Option(
             names = {"-a", "-alias", "--alias"},
             paramLabel = "ALIAS",
-            description = "With -c: alias of the cluster.")
+            description = "The alias of the cluster that the command applies to.")
     @Nullable
     String alias;
 
     @Option(
             names = {"-i", "-instance", "--instance"},
             paramLabel = "HOST:PORT",
-            description = "With -c: an instance of the cluster, or its name.")
+            description = "Select the cluster by one of its servers, or by its name.")
     @Nullable
     String instance;
 
     @Option(
             names = {"-H", "-hostname", "--hostname"},
             paramLabel = "HINT",
-            description = "With -c raft-elect-leader: part of the node's id or address.")
+            description = "For raft-elect-leader, a part of the new leader's id or address.")
     @Nullable
     String hostname;
 
     @Option(
             names = {"-P", "-path", "--path"},
             paramLabel = "PATH",
-            description = "With -c api: the path below /api/.")
+            description = "For the command api, the path to request below /api/.")
     @Nullable
     String path;
 
     @Option(
             names = {"-U", "-api", "--api"},
             paramLabel = "URL",
-            description = "With -c: like --endpoint, but separated by spaces. Default: that of --endpoint, then"
-                    + " $ORCHESTRATOR_API.")
+            description = "The URLs of the nodes, separated by spaces. By default, the usual endpoints apply, or"
+                    + " $ORCHESTRATOR_API if none are set.")
     @Nullable
     String api;
 
     @Option(
             names = {"-b", "-auth", "--auth"},
             paramLabel = "USER:PASSWORD",
-            description = "Not supported: other users can read command lines. Set ORCHESTRATOR_AUTH_PASSWORD.")
+            description = "This option is not supported, because other users can read command lines. Set"
+                    + " ORCHESTRATOR_AUTH_USER and ORCHESTRATOR_AUTH_PASSWORD instead.")
     @Nullable
     String auth;
 

@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph member}. */
 @Command(
         name = "member",
-        description = "List, add, remove and replace members of the group.",
+        description = "List, add, remove and replace the nodes of the Raft group.",
         footer = "heliograph member list",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
@@ -31,7 +31,7 @@ final class MemberCommand {
 
     /** Base class of the subcommands that change members. */
     abstract static class MemberSubcommand extends ClientCommand {
-        @Parameters(paramLabel = "ID", description = "Node id, as in node.id.")
+        @Parameters(paramLabel = "ID", description = "The id of the node, which is node.id in its configuration.")
         String id = "";
     }
 
@@ -41,10 +41,14 @@ final class MemberCommand {
                 names = "--raft",
                 required = true,
                 paramLabel = "HOST:PORT",
-                description = "Raft address the node will have.")
+                description = "The address at which the other nodes will reach this node's Raft port.")
         String raft = "";
 
-        @Option(names = "--http", required = true, paramLabel = "URL", description = "HTTP address the node will have.")
+        @Option(
+                names = "--http",
+                required = true,
+                paramLabel = "URL",
+                description = "The URL at which the node will serve its HTTP API.")
         String http = "";
 
         ObjectNode addresses() {

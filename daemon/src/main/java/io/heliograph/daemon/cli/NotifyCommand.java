@@ -10,7 +10,7 @@ import picocli.CommandLine.Option;
 /** {@code heliograph notify}. */
 @Command(
         name = "notify",
-        description = "Send a test notification from a node to its receivers.",
+        description = "Send a test notification to a node's webhook or notification command.",
         footer = "heliograph notify --test")
 final class NotifyCommand extends ClientCommand {
 

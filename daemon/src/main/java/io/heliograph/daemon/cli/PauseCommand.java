@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 /** Base class of {@code heliograph pause}, {@code maintenance} and {@code resume}. */
 abstract class PauseCommand extends WriteCommand {
 
-    private static final String DURATION = "Duration, from 1m to 30d, for example 2h.";
+    private static final String DURATION = "Duration, such as 2h. It must be between 1m and 30d.";
 
     /** Writes the pause of one cluster, or the group-wide pause if {@code alias} is null. */
     final int writePause(String method, @Nullable String alias, String body) {
@@ -57,11 +57,15 @@ abstract class PauseCommand extends WriteCommand {
             name = "pause",
             description = {
                 "Pause automatic failover for one cluster, or for all.",
-                "The pause expires by itself; until then, heliograph status shows it."
+                "The pause ends when its time is up, or when you run heliograph resume. Until then,"
+                        + " heliograph status shows it."
             },
             footer = {"heliograph pause orders --for 2h", "heliograph pause --for 30m"})
     static final class Pause extends PauseCommand {
-        @Parameters(arity = "0..1", paramLabel = "ALIAS", description = "Default: all clusters.")
+        @Parameters(
+                arity = "0..1",
+                paramLabel = "ALIAS",
+                description = "The name of one cluster. Default: all clusters.")
         @Nullable
         String alias;
 
@@ -80,14 +84,15 @@ abstract class PauseCommand extends WriteCommand {
             name = "maintenance",
             description = {
                 "Begin or end planned downtime of a database server.",
-                "Until it ends, the server triggers no automatic failover and no alert, and is not promoted automatically."
+                "During its maintenance, a server triggers no automatic failover and no alert, and is"
+                        + " not promoted automatically."
             },
             footer = {
                 "heliograph maintenance db3:3306 --for 2h --reason patching",
                 "heliograph maintenance db3:3306 --end"
             })
     static final class Maintenance extends PauseCommand {
-        @Parameters(paramLabel = "SERVER", description = "A monitored server, HOST:PORT.")
+        @Parameters(paramLabel = "SERVER", description = "A monitored server, as HOST:PORT.")
         String server = "";
 
         @Option(names = "--for", paramLabel = "TIME", description = DURATION)
@@ -103,14 +108,15 @@ abstract class PauseCommand extends WriteCommand {
         @Option(
                 names = "--cluster",
                 paramLabel = "ALIAS",
-                description = "Only for this cluster. Needed if several clusters monitor the server.")
+                description = "Limit the effect to this cluster. You need this option if several clusters monitor the"
+                        + " server.")
         @Nullable
         String cluster;
 
         @Option(
                 names = "--reason",
                 paramLabel = "TEXT",
-                description = "Why you make this change. The command cluster show prints it.")
+                description = "Your reason for this change. It appears in heliograph cluster show.")
         @Nullable
         String reason;
 
@@ -149,14 +155,15 @@ abstract class PauseCommand extends WriteCommand {
             name = "resume",
             description = {
                 "End a pause of automatic failover.",
-                "If nothing else blocks it, the automatic failover of a dead master then starts at once."
+                "If a master is dead and nothing else blocks its failover, that failover starts at" + " once."
             },
             footer = {"heliograph resume orders", "heliograph resume"})
     static final class Resume extends PauseCommand {
         @Parameters(
                 arity = "0..1",
                 paramLabel = "ALIAS",
-                description = "End the pause of this cluster; default: the group-wide pause.")
+                description = "The cluster whose own pause you want to end. If you omit it, the command ends the"
+                        + " pause of the whole group.")
         @Nullable
         String alias;
 

@@ -10,7 +10,9 @@ import picocli.CommandLine.Parameters;
         name = "publish",
         description = {
             "Publish a new master to the stores of every data centre.",
-            "Changes no database server. To promote a replica, use switchover or failover."
+            "Use this after you or another tool have promoted a server. The command changes no"
+                    + " database server, and does not check that the new master has the old master's data. To"
+                    + " let Heliograph promote a replica, use switchover or failover."
         },
         footer = {
             "heliograph publish orders db2:3306",
@@ -21,32 +23,40 @@ final class PublishCommand extends WriteCommand {
     @Parameters(index = "0", paramLabel = "ALIAS", description = ALIAS)
     String alias = "";
 
-    @Parameters(index = "1", paramLabel = "MASTER", description = "The new master, HOST:PORT.")
+    @Parameters(index = "1", paramLabel = "MASTER", description = "The new master, as HOST:PORT.")
     String master = "";
 
     @Option(names = "--register", description = "Register the cluster if it is new.")
     boolean register;
 
-    @Option(names = "--expected", paramLabel = "MASTER", description = "Fail unless this is the current master.")
+    @Option(
+            names = "--expected",
+            paramLabel = "MASTER",
+            description = "Publish only if this server is still the published master.")
     @Nullable
     String expected;
 
     @Option(
             names = "--generation",
             paramLabel = "N",
-            description = "Sequence number of the promotion; fail if a master with a higher one was published.")
+            description = "Your failover tool's sequence number for this promotion. The command fails if a master"
+                    + " with a higher number has been published, so that a late call cannot undo a newer"
+                    + " promotion.")
     @Nullable
     Long generation;
 
-    @Option(names = "--reason", paramLabel = "TEXT", description = "Why you make this change. The history records it.")
+    @Option(
+            names = "--reason",
+            paramLabel = "TEXT",
+            description = "Your reason for this change. It appears in heliograph history.")
     @Nullable
     String reason;
 
     @Option(
             names = "--force",
-            description = "Proceed despite the refusals that name --force."
-                    + " Publishes a server even if it is read-only, unreachable, not monitored, or a replaced"
-                    + " master. The writes that it lacks are lost.")
+            description = "Override the checks whose error message offers --force. This publishes a server even"
+                    + " if it is read-only, unreachable or not monitored, or has been replaced as the master."
+                    + " Any writes that the server lacks are lost.")
     boolean force;
 
     @Override

@@ -21,9 +21,10 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "rebuild",
         description = {
-            "Erase a server, fill it with a copy of another one, and rejoin it.",
-            "Waits until the server has caught up. The rebuild continues if you press Ctrl-C; abort ends it. For monitored MySQL"
-                    + " and MariaDB clusters. Needs the role admin."
+            "Erase a server, copy another server's data to it, and make it a replica (beta).",
+            "The command waits until the server has caught up. If you press Ctrl-C, the rebuild"
+                    + " continues. To end it, use heliograph abort. You need a monitored MySQL or MariaDB"
+                    + " cluster, and the role admin."
         },
         footer = {
             "heliograph rebuild orders db1:3306 --dry-run",
@@ -42,30 +43,35 @@ final class RebuildCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "ALIAS", description = ALIAS)
     String alias = "";
 
-    @Parameters(index = "1", paramLabel = "SERVER", description = "The server whose data is replaced.")
+    @Parameters(index = "1", paramLabel = "SERVER", description = "The server to erase, as HOST:PORT.")
     String server = "";
 
     @Option(
             names = "--donor",
             paramLabel = "SERVER",
-            description = "The server to copy; default: a healthy replica, or else the master.")
+            description = "The server to copy from. Default: a healthy replica, or else the master.")
     @Nullable
     String donor;
 
     @Option(
             names = "--method",
             paramLabel = "clone|hook",
-            description = "MySQL's clone plugin, or hooks.rebuild; default: the plugin, if the server has loaded it.")
+            description = "Whether to copy with MySQL's clone plugin, or with the program in hooks.rebuild. The"
+                    + " default is the plugin if the server has loaded it, and otherwise the hook.")
     @Nullable
     String method;
 
-    @Option(names = "--discard-errant", description = "Erase errant transactions without saving them.")
+    @Option(
+            names = "--discard-errant",
+            description = "Erase the server's errant transactions, which the master does not have, without saving"
+                    + " them first.")
     boolean discardErrant;
 
     @Option(
             names = "--discard-schema",
             paramLabel = "NAME",
-            description = "Erase this schema although only this server has it. Repeatable.")
+            description = "Erase this schema even though neither the master nor the donor has it. You can repeat"
+                    + " the option.")
     List<String> discardSchemas = new ArrayList<>();
 
     @Option(
@@ -76,7 +82,10 @@ final class RebuildCommand extends ClientCommand {
     @Mixin
     Confirmation confirmation = new Confirmation();
 
-    @Option(names = "--no-wait", description = "End when the rebuild has begun; cluster show has its progress.")
+    @Option(
+            names = "--no-wait",
+            description = "Return as soon as the rebuild has begun. You can follow its progress with heliograph"
+                    + " cluster show.")
     boolean noWait;
 
     private @Nullable String confirmedErrant;

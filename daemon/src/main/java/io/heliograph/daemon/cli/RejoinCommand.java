@@ -10,8 +10,9 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "rejoin",
         description = {
-            "Attach a server to the master, for example after a restore from a backup.",
-            "The server must be one of the cluster's, read-only, not replicating, and without errant transactions."
+            "Make a server a replica of the master, for example after restoring its backup.",
+            "The server must be a monitored server of the cluster, and must be read-only. It must"
+                    + " not be replicating, or have transactions that the master lacks."
         },
         footer = "heliograph rejoin orders db1:3306")
 final class RejoinCommand extends ClientCommand {

@@ -24,8 +24,8 @@ abstract class ReparentCommand extends ClientCommand {
 
     /** Help text of {@code --allow-user}. */
     static final String ALLOW_USER =
-            "Do not let the sessions of this database user block a switchover, although the user"
-                    + " can write despite read_only. Repeatable.";
+            "Allow a switchover while this database user is connected, even though the user can"
+                    + " write to a read-only server. You can repeat the option.";
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
@@ -35,7 +35,7 @@ abstract class ReparentCommand extends ClientCommand {
     @Option(
             names = "--candidate",
             paramLabel = "SERVER",
-            description = "The replica to promote; default: the best candidate.")
+            description = "The replica to promote. By default, Heliograph chooses one.")
     @Nullable
     String candidate;
 
@@ -44,7 +44,10 @@ abstract class ReparentCommand extends ClientCommand {
             description = "Show what would happen, and change nothing. The exit code is 1 if there are blockers.")
     boolean dryRun;
 
-    @Option(names = "--reason", paramLabel = "TEXT", description = "Why you make this change. The history records it.")
+    @Option(
+            names = "--reason",
+            paramLabel = "TEXT",
+            description = "Your reason for this change. It appears in heliograph history.")
     @Nullable
     String reason;
 
@@ -154,8 +157,9 @@ abstract class ReparentCommand extends ClientCommand {
             name = "switchover",
             description = {
                 "Promote a replica while the master is alive, without data loss.",
-                "Demotes the master, waits for the candidate to catch up, promotes and publishes it, and repoints the other"
-                        + " servers. For monitored MySQL and MariaDB clusters."
+                "Heliograph makes the master read-only, and waits for the replica to catch up. It then"
+                        + " publishes and promotes the replica, and repoints the other servers to it. You need a"
+                        + " monitored MySQL or MariaDB cluster."
             },
             footer = {
                 "heliograph switchover orders --dry-run",
@@ -166,7 +170,8 @@ abstract class ReparentCommand extends ClientCommand {
         @Option(
                 names = "--ignore",
                 paramLabel = "BLOCKER",
-                description = "Proceed despite this blocker; --dry-run lists their names. Repeatable.")
+                description = "Proceed despite this blocker, if it is one that can be ignored. A dry run lists the"
+                        + " names of the current blockers. You can repeat the option.")
         List<String> ignore = List.of();
 
         @Option(names = "--allow-user", paramLabel = "USER", description = ALLOW_USER)
@@ -188,21 +193,24 @@ abstract class ReparentCommand extends ClientCommand {
             name = "failover",
             description = {
                 "Promote a replica because the master is dead.",
-                "Make sure that the old master is down or fenced: writes that it still accepts are lost. For monitored MySQL"
-                        + " and MariaDB clusters. To announce a master that another tool has promoted, use publish."
+                "First make sure that the old master is down, or cut off from all applications. Any"
+                        + " writes that it still accepts are lost.",
+                "You need a monitored MySQL or MariaDB cluster. If another tool has already promoted a"
+                        + " replica, use heliograph publish instead."
             },
             footer = {"heliograph failover orders --dry-run", "heliograph failover orders --candidate db2:3306 --yes"})
     static final class Failover extends ReparentCommand {
 
         @Option(
                 names = "--force",
-                description = "Proceed despite the refusals that name --force."
-                        + " This can lose acknowledged writes, so read the output of --dry-run first.")
+                description = "Override the checks whose error message offers --force. This can lose acknowledged"
+                        + " writes, so read the output of --dry-run first.")
         boolean force;
 
         @Option(
                 names = "--skip-hooks",
-                description = "With --force: run no hook, and kill one that is running. Fence the old master yourself.")
+                description = "Run no hooks, and kill a hook that is running. This needs --force. You must stop or"
+                        + " isolate the old master yourself.")
         boolean skipHooks;
 
         @Mixin

@@ -30,8 +30,10 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "save-errant",
         description = {
-            "Save a server's errant transactions in a binary log file.",
-            "The leader runs this as the hook heliograph-save-errant, and passes the GTIDs, the login and the directory in the environment."
+            "Save the transactions that a server has and its master lacks.",
+            "You do not normally run this command yourself. Before a rebuild, the leader runs it"
+                    + " through the hook heliograph-save-errant, and passes the GTIDs, the login and the"
+                    + " directory in environment variables. The result is a binary log file."
         },
         footer = "heliograph save-errant orders db1 3306")
 final class SaveErrantCommand extends CliCommand {
@@ -41,13 +43,13 @@ final class SaveErrantCommand extends CliCommand {
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmssX", Locale.ROOT).withZone(ZoneOffset.UTC);
 
-    @Parameters(index = "0", paramLabel = "ALIAS", description = "Alias of the cluster.")
+    @Parameters(index = "0", paramLabel = "ALIAS", description = "The name of the cluster.")
     String alias = "";
 
-    @Parameters(index = "1", paramLabel = "HOST", description = "Host of the server.")
+    @Parameters(index = "1", paramLabel = "HOST", description = "The host of the server.")
     String host = "";
 
-    @Parameters(index = "2", paramLabel = "PORT", description = "Port of the server.")
+    @Parameters(index = "2", paramLabel = "PORT", description = "The port of the server.")
     int port;
 
     @Override

@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 /** {@code heliograph server}. */
 @Command(
         name = "server",
-        description = "Run a node in the foreground.",
+        description = "Run a Heliograph node in the foreground.",
         footer = "heliograph server --config /etc/heliograph/heliograph.yaml")
 final class ServerCommand implements Callable<Integer> {
 

@@ -29,7 +29,11 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph snapshot}. */
 @Command(
         name = "snapshot",
-        description = "Take, save, inspect and restore snapshots.",
+        description = {
+            "Take, save, inspect and restore snapshots of the Raft group's state.",
+            "A snapshot contains what Heliograph knows, such as masters, settings and tokens. It is"
+                    + " not a backup of your databases."
+        },
         footer = "heliograph snapshot save saved.snapshot",
         synopsisSubcommandLabel = "COMMAND",
         subcommands = {
@@ -41,7 +45,10 @@ import picocli.CommandLine.Parameters;
 final class SnapshotCommand {
 
     /** {@code heliograph snapshot take}. */
-    @Command(name = "take", description = "Take a snapshot on the node now.", footer = "heliograph snapshot take")
+    @Command(
+            name = "take",
+            description = "Make a node write a snapshot to its own data directory now.",
+            footer = "heliograph snapshot take")
     static final class Take extends ClientCommand {
         @Override
         public Integer call() {
@@ -55,10 +62,10 @@ final class SnapshotCommand {
     /** {@code heliograph snapshot save}. */
     @Command(
             name = "save",
-            description = "Save the applied state of the node to a file.",
+            description = "Download a node's current state to a file, as a backup.",
             footer = "heliograph snapshot save saved.snapshot")
     static final class Save extends ClientCommand {
-        @Parameters(paramLabel = "FILE", description = "New file; must not exist.")
+        @Parameters(paramLabel = "FILE", description = "The file to create, which must not exist yet.")
         Path file = Path.of("");
 
         @Override
@@ -82,17 +89,17 @@ final class SnapshotCommand {
     /** {@code heliograph snapshot inspect}. */
     @Command(
             name = "inspect",
-            description = "Check a saved snapshot and summarize its content. Needs no server.",
+            description = "Check a saved snapshot and summarize its content, without a running node.",
             footer = "heliograph snapshot inspect saved.snapshot --group production")
     static final class Inspect extends CliCommand {
-        @Parameters(paramLabel = "FILE", description = "A file written by snapshot save.")
+        @Parameters(paramLabel = "FILE", description = "A file that heliograph snapshot save has written.")
         Path file = Path.of("");
 
         @Option(
                 names = "--group",
                 required = true,
                 paramLabel = "NAME",
-                description = "Name of the Raft group. It must be the group that saved the snapshot.")
+                description = "The name of the Raft group. It must be the group that saved the snapshot.")
         String group = "";
 
         @Override
@@ -130,8 +137,9 @@ final class SnapshotCommand {
     @Command(
             name = "restore",
             description = {
-                "Create a new group with one node after the permanent loss of a majority.",
-                "The server must be stopped. The data of all other nodes is abandoned."
+                "Create a new group with one node after a majority of the nodes is lost for good.",
+                "Stop this node first. The data of all other nodes is abandoned, so the changes that"
+                        + " only they had are lost."
             },
             footer = "heliograph snapshot restore --survivor --abandon-group production")
     static final class Restore extends CliCommand {
@@ -141,11 +149,13 @@ final class SnapshotCommand {
             @Option(
                     names = "--snapshot",
                     paramLabel = "FILE",
-                    description = "Restore a saved snapshot; the data directory must be empty.")
+                    description = "Restore this saved snapshot. The node's data directory must be empty.")
             @Nullable
             Path file;
 
-            @Option(names = "--survivor", description = "Restore the state in this node's data directory.")
+            @Option(
+                    names = "--survivor",
+                    description = "Restore the state that has survived in this node's data directory.")
             boolean survivor;
         }
 
@@ -159,7 +169,7 @@ final class SnapshotCommand {
                 names = "--abandon-group",
                 required = true,
                 paramLabel = "NAME",
-                description = "Name of the old group, as confirmation. This cannot be undone.")
+                description = "The name of the old group, to confirm that you abandon it. This cannot be undone.")
         String group = "";
 
         @Option(

@@ -15,7 +15,7 @@ import picocli.CommandLine.Option;
 /** {@code heliograph status}. */
 @Command(
         name = "status",
-        description = "Show all problems, the worst first, then the nodes and their stores.",
+        description = "Show all problems, the worst first, and the state of the nodes and stores.",
         footer = {"heliograph status", "heliograph status --check --timeout 5s"})
 final class StatusCommand extends ClientCommand {
 
@@ -35,10 +35,8 @@ final class StatusCommand extends ClientCommand {
 
     @Option(
             names = "--check",
-            description = {
-                "For monitoring: print only the worst problem, and exit with 0 if all is well, 1 for a warning, 2 if it is",
-                "critical, and 3 if it is unknown."
-            })
+            description = "Act as a monitoring plugin, and print only the worst problem. The exit code is 0 if"
+                    + " all is well, 1 for a warning, 2 for a critical problem, and 3 if the state is unknown.")
     boolean check;
 
     @Override

@@ -7,11 +7,11 @@ import picocli.CommandLine.Parameters;
 /** {@code heliograph submit}. */
 @Command(
         name = "submit",
-        description = "Republish the master of one cluster, or of all, to every store.",
+        description = "Write the current master of one cluster, or of all, to every store again.",
         footer = {"heliograph submit", "heliograph submit orders --wait all"})
 final class SubmitCommand extends WriteCommand {
 
-    @Parameters(paramLabel = "ALIAS", arity = "0..1", description = "Default: all clusters.")
+    @Parameters(paramLabel = "ALIAS", arity = "0..1", description = "The name of one cluster. Default: all clusters.")
     @Nullable
     String alias;
 

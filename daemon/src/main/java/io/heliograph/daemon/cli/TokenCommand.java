@@ -31,7 +31,9 @@ import picocli.CommandLine.Parameters;
         name = "token",
         description = {
             "Create, list and revoke tokens for the HTTP API.",
-            "Tokens are valid on all nodes. With --tokens-file, change the tokens file of a node instead, which works without a leader."
+            "A token is normally stored in the Raft group, and is valid on all nodes. With"
+                    + " --tokens-file, these commands use one node's tokens file instead, which works without"
+                    + " a leader."
         },
         footer = "heliograph token create hooks --role write",
         synopsisSubcommandLabel = "COMMAND",
@@ -51,7 +53,8 @@ final class TokenCommand implements Callable<Integer> {
         @Option(
                 names = "--tokens-file",
                 paramLabel = "FILE",
-                description = "Use this file, as in http.auth.tokens-file; default: the tokens of the group.")
+                description = "Use this file instead of the group's tokens. A node reads the file that"
+                        + " http.auth.tokens-file names in its configuration.")
         @Nullable
         Path file;
 
@@ -66,34 +69,46 @@ final class TokenCommand implements Callable<Integer> {
 
     @Command(
             name = "create",
-            description = "Create a token and print it. It cannot be shown again: only its hash is kept.",
+            description = {
+                "Create a token and print it.",
+                "Heliograph keeps only a hash of the token, so it cannot show the token again."
+            },
             footer = "heliograph token create hook-orders --role write --cluster orders --expires-in 90d")
     static final class Create extends TokenSubcommand {
 
-        @Parameters(paramLabel = "NAME", description = "Name of the token, shown in logs and in the history.")
+        @Parameters(
+                paramLabel = "NAME",
+                description = "The name of the token, which appears in logs and in the history.")
         String name = "";
 
-        @Option(names = "--role", required = true, paramLabel = "ROLE", description = "read, write or admin.")
+        @Option(
+                names = "--role",
+                required = true,
+                paramLabel = "ROLE",
+                description = "What the token may do. The role read only reads. The role write can also change"
+                        + " masters. The role admin can also configure clusters and the group.")
         String role = "";
 
         @Option(
                 names = "--cluster",
                 paramLabel = "ALIAS",
-                description =
-                        "Only for this cluster. Limits a write token, also to a prefix such as orders-*. Repeatable.")
+                description = "Limit the effect to this cluster. A write token can then change only this cluster, but"
+                        + " can still read everything. You can repeat the option, or give a pattern such as"
+                        + " orders-*.")
         List<String> clusters = List.of();
 
         @Option(
                 names = "--expires-in",
                 paramLabel = "TIME",
-                description = "Lifetime of the token, for example 90d; default: unlimited.")
+                description = "How long the token is valid, such as 90d. By default, it never expires.")
         @Nullable
         String expiresIn;
 
         @Option(
                 names = "--password-file",
                 paramLabel = "FILE",
-                description = "Use the password in this file, for clients with HTTP basic authentication.")
+                description = "Use the password in this file instead of a random secret. This is for clients that use"
+                        + " HTTP basic authentication.")
         @Nullable
         Path passwordFile;
 
@@ -229,7 +244,7 @@ final class TokenCommand implements Callable<Integer> {
             footer = "heliograph token revoke hook-orders")
     static final class Revoke extends TokenSubcommand {
 
-        @Parameters(paramLabel = "NAME", description = "Name of the token.")
+        @Parameters(paramLabel = "NAME", description = "The name of the token.")
         String name = "";
 
         @Override

@@ -11,7 +11,8 @@ import picocli.CommandLine.Parameters;
         name = "unsafe",
         description = {
             "Overrule a safety check. These commands can lose data.",
-            "Each one says what it can lose, and asks for confirmation."
+            "With each command, you vouch for something that the nodes cannot check. The command"
+                    + " says what it can lose, and asks for confirmation."
         },
         footer = "heliograph unsafe declare-stopped orders db3:3306",
         synopsisSubcommandLabel = "COMMAND",
@@ -47,9 +48,9 @@ final class UnsafeCommand {
             name = "accept-data",
             description = {
                 "Trust the data that a server has now, without a check.",
-                "Use it after you have restored, replaced or repaired the server, and have checked its data. The nodes"
-                        + " forget that it had other data, had diverged, lacked schemas, or was left incomplete by a rebuild."
-                        + " Needs the role admin.",
+                "Use this after you have restored, replaced or repaired the server, and have checked"
+                        + " its data yourself. The nodes forget that the server had other data, had diverged,"
+                        + " lacked schemas, or was left incomplete by a rebuild. You need the role admin.",
                 "If the server is the master, or is promoted later, every write that it lacks is lost."
             },
             footer = "heliograph unsafe accept-data orders db1:3306")
@@ -74,9 +75,10 @@ final class UnsafeCommand {
             name = "declare-stopped",
             description = {
                 "Declare that an unreachable replica is stopped.",
-                "The replica then leaves the semi-sync set, so that a failover no longer waits for it. First make sure"
-                        + " that its process has ended, or that its host is powered off.",
-                "If the replica is still running, a failover can lose the writes that only it has received."
+                "An unreachable semi-sync replica blocks automatic failover, because it could be the"
+                        + " only replica that has a write. After this command, a failover no longer waits for it."
+                        + " First make sure that its process has ended, or that its host is powered off.",
+                "If the replica is still running, a failover can lose the writes that only it has" + " received."
             },
             footer = "heliograph unsafe declare-stopped orders db3:3306")
     static final class DeclareStopped extends ServerSubcommand {
@@ -104,10 +106,10 @@ final class UnsafeCommand {
     @Command(
             name = "release-failovers",
             description = {
-                "Start all automatic failovers that wait for the group's limit.",
-                "When many masters seem dead at once, the network may have failed instead. First make sure that the masters"
-                        + " which heliograph status lists are down.",
-                "Each failover can lose its master's latest writes, and all writes that this master still accepts."
+                "Start all automatic failovers that topology.failover-limit holds back.",
+                "The limit exists because a network failure can make many masters seem dead at once."
+                        + " First make sure that the masters which heliograph status lists are really down.",
+                "Each failover can lose its master's latest writes, and all writes that this master" + " still accepts."
             },
             footer = "heliograph unsafe release-failovers")
     static final class ReleaseFailovers extends WriteCommand {

@@ -28,10 +28,11 @@ abstract class WriteCommand extends ClientCommand {
     @Option(
             names = "--wait",
             paramLabel = "LEVEL",
-            description =
-                    "Wait until the write is committed (the default), or delivered to the stores of this node (local), of a"
-                            + " quorum of nodes (quorum), or of all nodes (all). --timeout limits the wait for delivery (default: 5s);"
-                            + " after it, the write is still committed and the exit code is 0.")
+            description = "What to wait for. With committed (the default), the command returns when a majority of"
+                    + " the nodes has saved the change. With local, quorum or all, it also waits until the"
+                    + " change is in the stores of this node, of a majority of the nodes, or of all nodes. If"
+                    + " that takes longer than --timeout (here 5s by default), the command still exits with 0,"
+                    + " and delivery continues.")
     Wait wait = Wait.committed;
 
     /** How long the commit may take, unless {@code --timeout} is given. */

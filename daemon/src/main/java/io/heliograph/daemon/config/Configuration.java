@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  * describe it here, and generate {@code docs/reference/configuration.md} (CONTRIBUTING.md). Checks that need more than
  * one key, or a file, are in {@link ConfigurationLoader}.
  *
- * @param group Name of the Raft group, the same on every node. It owns the stores ([ADR
- *     6](../design/adr/0006-what-a-store-keeps-besides-the-keys.md)).
+ * @param group Name of the Raft group, which must be the same on every node. Each store records this name as its owner,
+ *     and rejects the writes of other groups.
  * @param stores this node's stores, without the internal one
  */
 public record Configuration(
@@ -76,10 +76,11 @@ public record Configuration(
     }
 
     /**
-     * @param id Id of this node; must be listed in `raft.members`.
-     * @param dataDir Directory of the Raft log, the snapshots and the internal store. Only one process can use it.
-     * @param dataCentre Data centre of this node, as in `--server HOST:PORT@DC`. It tells which node is beside a
-     *     master ([fencing.md](../how-to/fencing.md)). The node's id if unset.
+     * @param id Id of this node, such as `dc1`. It must be listed in `raft.members`.
+     * @param dataDir Directory for the Raft log, the snapshots and the internal store. Each node needs its own.
+     * @param dataCentre Data centre of this node, spelled as in `--server HOST:PORT@DC`. Heliograph uses it to find the
+     *     node that can [fence a master](../how-to/fencing.md) from within its data centre. The default is the node's
+     *     id.
      */
     public record Node(
             @Key(type = Key.NAME) String id,
@@ -87,11 +88,13 @@ public record Configuration(
             @Key(type = Key.NAME) @Nullable String dataCentre) {}
 
     /**
-     * @param listen Address to listen on for other members; can be `0.0.0.0`. Without `raft.tls` it must be a loopback
-     *     address.
-     * @param electionTimeout A follower starts an election after one to two timeouts without a heartbeat.
+     * @param listen Address on which this node listens for the other nodes. The host can be `0.0.0.0`. Unless you set
+     *     `raft.tls`, it must be a loopback address.
+     * @param electionTimeout A node starts an election when it has not heard from the leader for one to two times this
+     *     duration.
      * @param members initial members of the group by node id, including this one
-     * @param tls `none` disables TLS. If unset, `raft.listen` must be a loopback address.
+     * @param tls TLS between the nodes. Set the three keys below, or write `none` to run without TLS. If you do
+     *     neither, `raft.listen` must be a loopback address.
      */
     public record Raft(
             @Key(type = Key.ADDRESS) String listen,
@@ -104,29 +107,31 @@ public record Configuration(
     }
 
     /**
-     * @param raft Raft address of this member for the other nodes. List every node of the group, including this one.
-     * @param http URL of this member's HTTP API for nodes and clients.
+     * @param raft Address at which the other nodes reach this member's Raft port. List every node of the group,
+     *     including this one.
+     * @param http URL at which nodes and clients reach this member's HTTP API.
      */
     public record Member(@Key(type = Key.ADDRESS) String raft, @Key(type = Key.URL) String http) {}
 
     /**
-     * @param certificate Certificate of this node (PEM). Must name the host of the node's `raft` address
-     *     ([tls.md](../how-to/tls.md)).
+     * @param certificate This node's [TLS certificate](../how-to/tls.md) (PEM). It must name the host of the node's
+     *     `raft` address.
      * @param key Private key of the certificate (PEM, not encrypted).
-     * @param ca CA certificates (PEM) for the certificates of the other nodes ([tls.md](../how-to/tls.md)).
+     * @param ca CA certificates that verify the other nodes (PEM).
      */
     record RaftTls(@Key Path certificate, @Key Path key, @Key Path ca) {}
 
     /**
-     * @param listen Address of the API, the web page, health checks and metrics. Without `http.auth` it must be a
-     *     loopback address.
-     * @param requestTimeout How long a write may wait for a quorum.
-     * @param auth `none` disables authentication. If unset, `http.listen` must be a loopback address.
+     * @param listen Address on which this node serves the API, the web page, health checks and metrics. Unless you set
+     *     `http.auth`, it must be a loopback address.
+     * @param requestTimeout How long a write may wait for a majority of the nodes to commit it.
+     * @param auth Authentication of the API. Set `tokens-file`, or write `none` to give every client full access. If
+     *     you do neither, `http.listen` must be a loopback address.
      * @param tls certificates; null without TLS
      * @param stateChangingGets Whether the orchestrator-compatible API accepts GET requests that change state.
-     *     orchestrator's clients need it; `heliograph -c` needs it only for `api`.
-     * @param hosts Additional host names of this node, such as that of a proxy. Without authentication, requests with
-     *     another `Host` are rejected.
+     *     orchestrator's own clients send such requests. Of Heliograph's commands, only `heliograph -c api` does.
+     * @param hosts Other host names under which clients reach this node, such as the name of a proxy. A node without
+     *     authentication rejects requests whose `Host` header has an unknown name.
      */
     public record Http(
             @Key(type = Key.ADDRESS) String listen,
@@ -142,31 +147,32 @@ public record Configuration(
     }
 
     /**
-     * @param tokensFile Tokens and certificates of callers ([access.md](../how-to/access.md)). Changes apply within a
-     *     second.
+     * @param tokensFile File that lists the tokens and client certificates with [access to the
+     *     API](../how-to/access.md). Changes to its content apply within a second.
      */
     public record Auth(@Key Path tokensFile) {}
 
     /**
-     * @param certificate Certificate of the HTTP server (PEM). A renewed one is loaded within two seconds.
+     * @param certificate Certificate of the HTTP server (PEM). When you renew it, the node loads the new file within
+     *     two seconds.
      * @param key Private key of the certificate (PEM, not encrypted).
-     * @param clientCa CA certificates that verify clients, which can then authenticate by certificate. If unset, none
-     *     is requested.
+     * @param clientCa CA certificates that verify clients, so that they can log in with a certificate. By default, the
+     *     node does not ask clients for a certificate.
      */
     public record HttpTls(@Key Path certificate, @Key Path key, @Key @Nullable Path clientCa) {}
 
     /**
-     * @param masterPrefix Key prefix of masters, the same on every node.
-     * @param entryPrefixes `heliograph kv put` can set keys below these prefixes only. `/` allows every key. Without
-     *     any, only masters are written.
+     * @param masterPrefix Prefix of the keys that hold the masters, as in `mysql/master/orders`. It must be the same on
+     *     every node.
+     * @param entryPrefixes Prefixes below which `heliograph kv put` may set keys. `/` allows every key. By default, no
+     *     key is allowed, so Heliograph writes only masters.
      */
     public record Kv(
             @Key(type = "key, 1 to 100 bytes", fallback = "mysql/master") String masterPrefix,
             @Key(type = "key prefixes, separated by commas") List<String> entryPrefixes) {}
 
     /**
-     * @param afterFailover Delay between a change of a master or of a cluster's configuration and the snapshot that
-     *     every node then takes.
+     * @param afterFailover The node takes a snapshot this long after a master or a cluster's settings have changed.
      */
     public record Snapshot(@Key(fallback = "10s", range = "100ms to 3600s") Duration afterFailover) {}
 
@@ -188,9 +194,10 @@ public record Configuration(
     }
 
     /**
-     * @param level Log level; each level includes those before it.
-     * @param levels Level of a class or package, for example `io.heliograph.daemon.http`, and everything below it.
-     * @param format Format of log lines: text or JSON.
+     * @param level How much the node logs. Each level includes the levels that are listed before it.
+     * @param levels Log level for one Java class or package, such as `io.heliograph.daemon.http`. It also applies to
+     *     the packages below that name.
+     * @param format Whether each log line is plain text or a JSON object.
      */
     public record Log(
             @Key(fallback = "info") LogLevel level,
@@ -206,16 +213,17 @@ public record Configuration(
      * Receivers of master changes and conditions ([notifications.md](../how-to/notifications.md)). The leader sends
      * them, so set the same on every node.
      *
-     * @param command Program that receives each event as JSON on standard input, and its fields as environment
-     *     variables.
-     * @param url Webhook that receives each event as JSON by `POST`.
-     * @param form Payload format of the webhook.
-     * @param secretFile File with the routing key of PagerDuty; for others, with a token for the header `Authorization:
-     *     Bearer`.
-     * @param proxy HTTP proxy for the webhook, as `http://[USER:PASSWORD@]HOST:PORT`, or `none`. If unset, the
-     *     variables `https_proxy`, `http_proxy` and `no_proxy` apply.
-     * @param timeout A command that runs longer is killed with its children, and a request that takes longer is
-     *     cancelled. Both are retried.
+     * @param command Program that the leader runs for each [notification](../how-to/notifications.md). It gets the
+     *     event as JSON on standard input, and the event's fields as environment variables.
+     * @param url Webhook to which the leader posts each event as JSON.
+     * @param form Format of the webhook's payload. `event` has all fields of the event, and each other format suits the
+     *     service of that name.
+     * @param secretFile File with the webhook's secret. For PagerDuty, the secret is the routing key. Other webhooks
+     *     get it in the header `Authorization: Bearer`.
+     * @param proxy HTTP proxy for the webhook, as `http://[USER:PASSWORD@]HOST:PORT`, or `none` to connect directly. By
+     *     default, the variables `https_proxy`, `http_proxy` and `no_proxy` apply.
+     * @param timeout How long one notification may take. After this time, the leader kills the command and its
+     *     children, or cancels the request, and tries again later.
      */
     public record Notifications(
             @Key @Nullable Path command,
@@ -232,16 +240,19 @@ public record Configuration(
      * Programs that the leader runs in a switchover, failover or rebuild ([hooks.md](../how-to/hooks.md)). Set the same
      * on every node.
      *
-     * @param preFailover Runs before any demotion, also in a switchover. A failure vetoes, unless the operation is
-     *     forced.
-     * @param fence Runs in a failover. Exit code 0 means that the old master is stopped or isolated. A failure blocks a
-     *     failover that may lose data.
-     * @param prePromote Runs after the old master is fenced. A failure rolls a switchover back, and blocks a failover.
-     * @param postPromote Runs after a master has become writable, also after a rollback. A failure is only recorded.
-     * @param preRebuild Saves the errant transactions of a server before a rebuild erases it. A failure ends the
-     *     rebuild.
-     * @param rebuild Replaces the data of a server that does not have MySQL's clone plugin.
-     * @param timeout A hook that runs longer is killed, and has failed. `pre-rebuild` and `rebuild` have no timeout.
+     * @param preFailover First [hook](../how-to/hooks.md) of a switchover or failover, which runs before the master is
+     *     demoted. If it fails, the operation does not proceed unless you override the hook.
+     * @param fence Program that stops or isolates the old master in a failover. Heliograph takes exit code 0 as proof
+     *     that it has done so. If the program fails, a failover that may lose data waits.
+     * @param prePromote Program that runs after the old master is fenced, and before the new master is published. If it
+     *     fails, a switchover is rolled back, and a failover waits.
+     * @param postPromote Program that runs after a master has become writable. After a rollback, that is the old
+     *     master. If the program fails, Heliograph warns and does not repeat it.
+     * @param preRebuild Program that saves a server's errant transactions before a [rebuild](../how-to/rebuild.md)
+     *     erases the server. If it fails, the rebuild ends.
+     * @param rebuild Program that copies the data in a rebuild. Servers without MySQL's clone plugin need it.
+     * @param timeout How long a hook may run before the leader kills it and counts it as failed. `pre-rebuild` and
+     *     `rebuild` have no timeout.
      */
     public record Hooks(
             @Key @Nullable Path preFailover,
@@ -270,13 +281,14 @@ public record Configuration(
     /**
      * How this node monitors database servers. A kind of database without a login is not monitored.
      *
-     * @param interval Interval between probes of a replica, capped at `8s`. Masters are probed every second, or every
-     *     three seconds if there are hundreds.
-     * @param blankAfter When the master has been dead for this long, its keys are emptied, so that proxies stop routing
-     *     to it ([topology.md](topology.md#a-dead-master)). Never if unset.
-     * @param failoverLimit At most this many automatic failovers that may lose data start in the group in any
-     *     `failover-limit-period` ([failover-limit.md](../runbooks/failover-limit.md)). The leader's value applies.
-     * @param failoverLimitPeriod The period of `failover-limit`.
+     * @param interval How often the node probes each replica. A value above `8s` counts as `8s`. Masters are always
+     *     probed every second, or every three seconds if there are hundreds.
+     * @param blankAfter When a [master has been dead](topology.md#a-dead-master) for this long, the nodes empty its
+     *     keys, so that proxies stop routing to it. By default, a dead master stays published.
+     * @param failoverLimit How many automatic failovers that may lose data can start within `failover-limit-period`,
+     *     across all clusters. [Further failovers wait](../runbooks/failover-limit.md). The value on the current leader
+     *     applies.
+     * @param failoverLimitPeriod Period over which `failover-limit` counts the failovers.
      */
     public record Topology(
             @Key(fallback = "5s", range = "1s to 60s") Duration interval,
@@ -328,11 +340,12 @@ public record Configuration(
     }
 
     /**
-     * @param user Database user for probes. Without this block, the node does not monitor this kind of database.
+     * @param user Database user with which the node probes the servers. If you omit this block, the node does not
+     *     monitor this kind of database.
      * @param passwordFile File with the password of the user.
-     * @param ca CA certificates of the servers (PEM). Without them, connections have no TLS.
-     * @param certificate Certificate of this node (PEM), which the servers can require
-     *     ([tls.md](../how-to/tls.md#protect-the-nodes-database-logins)). Needs `ca` and `key`.
+     * @param ca CA certificates that verify the database servers (PEM). Without them, the node connects without TLS.
+     * @param certificate Client certificate (PEM), which the servers can require to [protect the
+     *     logins](../how-to/tls.md#protect-the-nodes-database-logins). You must also set `ca` and `key`.
      * @param key Private key of the certificate (PEM, not encrypted).
      * @param trustServerKeys Whether to send the password without TLS, encrypted with the RSA public key that the MySQL
      *     server presents. An attacker who takes over the server's address can then read the password.
@@ -352,14 +365,16 @@ public record Configuration(
     }
 
     /**
-     * @param user Database user.
+     * @param user Database user for the cluster whose alias is `<name>`. In that cluster, it replaces the general user
+     *     for the same purpose.
      * @param passwordFile File with the password of the user.
      */
     public record UserLogin(@Key String user, @Key Path passwordFile) {}
 
     /**
-     * @param user Privileged database user for [switchover](../how-to/switchover.md#prerequisites) and failover. If
-     *     unset, the user of `topology.mysql` needs those privileges.
+     * @param user Database user with which the node changes servers in a
+     *     [switchover](../how-to/switchover.md#prerequisites) or failover. By default, the node uses the user of
+     *     `topology.mysql`, which then needs the privileges for that.
      * @param passwordFile File with the password of the user.
      */
     record AdminLogin(@Key String user, @Key Path passwordFile) {}
@@ -367,7 +382,8 @@ public record Configuration(
     /**
      * How replicas log in to a new master ([switchover.md](../how-to/switchover.md)).
      *
-     * @param user Database user with the `REPLICATION SLAVE` privilege on each MySQL or MariaDB server.
+     * @param user Database user with which replicas log in to a new master. It needs the `REPLICATION SLAVE` privilege
+     *     on every MySQL or MariaDB server.
      * @param passwordFile File with the password of the user.
      */
     record ReplicationLogin(@Key String user, @Key Path passwordFile) {}
@@ -385,7 +401,7 @@ public record Configuration(
         /** Unique name of the store on this node, used in the API, metrics and logs. `internal` is reserved. */
         String name();
 
-        /** Type of the store ([stores.md](../how-to/stores.md)). */
+        /** Type of the [store](../how-to/stores.md). `jdbc` is a table in a SQL database. */
         default String type() {
             return Binder.nameOf(getClass(), Store.class);
         }
@@ -425,13 +441,16 @@ public record Configuration(
     }
 
     /**
-     * @param timeout Timeout of a request to the store.
-     * @param verifyInterval Time between two drift checks.
-     * @param drift Action on drift: `repair` rewrites the keys, `alert` only reports them.
-     * @param blankWithoutQuorum After this time without a quorum, the node empties the keys of all masters in this
-     *     store ([stores.md](../how-to/stores.md#an-isolated-data-centre)). Never if unset.
-     * @param standbyFor Name of the same store on its own node, such as `dc3/consul`. This node then keeps it current,
-     *     too ([stores.md](../how-to/stores.md#give-a-store-a-standby-writer)).
+     * @param timeout How long the node waits for the store to respond to a request.
+     * @param verifyInterval How often the node checks the store for drift, that is, for keys that differ from what
+     *     Heliograph wrote.
+     * @param drift What the node does with keys that differ. `repair` rewrites them, and `alert` only reports them.
+     * @param blankWithoutQuorum When the node has had no quorum for this long, it empties the keys of all masters in
+     *     this store. Proxies in an [isolated data centre](../how-to/stores.md#an-isolated-data-centre) then stop
+     *     routing to them. By default, the keys stay.
+     * @param standbyFor Makes this node a [standby writer](../how-to/stores.md#give-a-store-a-standby-writer) of
+     *     another node's store, so that the store stays current while that node is down. For example, `dc3/consul` is
+     *     the store `consul` of the node dc3.
      * @param layout keys and values of a master
      */
     public record StoreOptions(
@@ -449,8 +468,9 @@ public record Configuration(
     }
 
     /**
-     * @param keys Key template and the template of its value; the first one is the head key ([layouts.md](layouts.md)).
-     * @param json Template of a key whose value is a JSON object with master, revision and time.
+     * @param keys One key of a custom [layout](layouts.md). `<name>` is the template of the key, and the value is the
+     *     template of its content.
+     * @param json Template of an additional key, which holds the master, the revision and the time as one JSON object.
      */
     record Layout(
             @Key(type = "value template") @Nullable Map<String, String> keys,
@@ -460,7 +480,7 @@ public record Configuration(
      * Certificates of a client of ZooKeeper or etcd.
      *
      * @param ca CA certificates that verify the server (PEM).
-     * @param certificate Client certificate (PEM); needs `key`.
+     * @param certificate Client certificate (PEM). You must also set `key`.
      * @param key Private key of the client certificate (PEM, not encrypted).
      */
     public record ClientTlsFiles(@Key Path ca, @Key @Nullable Path certificate, @Key @Nullable Path key) {
@@ -481,9 +501,9 @@ public record Configuration(
     }
 
     /**
-     * @param ca CA certificates that verify the agent (PEM), or a directory of them. Default: `CONSUL_CACERT`,
-     *     `CONSUL_CAPATH`, or those of the JVM.
-     * @param certificate Client certificate (PEM); needs `key`. Default: `CONSUL_CLIENT_CERT`.
+     * @param ca File or directory with the CA certificates that verify the agent (PEM). The default comes from
+     *     `CONSUL_CACERT` or `CONSUL_CAPATH`, and is otherwise Java's truststore.
+     * @param certificate Client certificate (PEM). You must also set `key`. Default: `CONSUL_CLIENT_CERT`.
      * @param key Private key of the client certificate (PEM, not encrypted). Default: `CONSUL_CLIENT_KEY`.
      * @param serverName Name in the agent's certificate, such as `server.dc1.consul`. Default:
      *     `CONSUL_TLS_SERVER_NAME`, or the host of `url`.
@@ -519,16 +539,16 @@ public record Configuration(
     }
 
     /**
-     * @param url URL of the local Consul agent. `CONSUL_HTTP_ADDR` can replace it
-     *     ([consul.md](../how-to/stores/consul.md#consuls-environment-variables)).
-     * @param tokenFile File of the ACL token. Default: `CONSUL_HTTP_TOKEN_FILE`, or the
-     *     token in `CONSUL_HTTP_TOKEN`.
+     * @param url URL of the local Consul agent. You can omit it if you set `CONSUL_HTTP_ADDR`, one of [Consul's own
+     *     variables](../how-to/stores/consul.md#consuls-environment-variables).
+     * @param tokenFile File with the ACL token. By default, the token comes from `CONSUL_HTTP_TOKEN_FILE` or
+     *     `CONSUL_HTTP_TOKEN`.
      * @param tls certificates for an {@code https} URL; null for Java's default truststore
-     * @param datacenters Consul datacenters to write to through this agent. A variable can only set `local` or `all`.
-     * @param services Whether to publish each master as a Consul service, too
-     *     ([consul.md](../how-to/stores/consul.md)).
-     * @param serviceName Name of a master's service. After a change, the services are renamed.
-     * @param serviceTags Tags of a master's service; they can contain `{alias}`.
+     * @param datacenters Consul datacenters that the node writes to through this agent. `local` is the agent's own
+     *     datacenter. The environment variable accepts only `local` or `all`.
+     * @param services Whether the node also registers each master as a [Consul service](../how-to/stores/consul.md).
+     * @param serviceName Name of each master's service. If you change it, the node renames the existing services.
+     * @param serviceTags Tags of each master's service. In a tag, `{alias}` stands for the cluster's alias.
      * @param environment settings that only Consul's environment variables can give
      */
     public record ConsulStore(
@@ -570,7 +590,8 @@ public record Configuration(
     }
 
     /**
-     * @param connect ZooKeeper servers, for example `a,b:2182`, optionally with a root path: `a,b:2182/teams/orders`.
+     * @param connect ZooKeeper servers, such as `zk1,zk2:2182`. You can append a root path, as in
+     *     `zk1,zk2:2182/teams/orders`.
      * @param access login, ACL and TLS
      */
     public record ZooKeeperStore(
@@ -593,10 +614,10 @@ public record Configuration(
     }
 
     /**
-     * @param authFile File with the login, one line `user:password`.
+     * @param authFile File that contains the login as one line, `user:password`.
      * @param authScheme How the login is sent: with ZooKeeper's `digest` scheme, or with `sasl` (DIGEST-MD5).
-     * @param acl Access of other clients to the znodes that this node creates: `open` allows everything, `creator` only
-     *     reads. Default: `creator` with an `auth-file`, otherwise `open`.
+     * @param acl What other clients may do with the znodes that this node creates. `open` lets them do everything, and
+     *     `creator` lets them only read. The default is `creator` if you set `auth-file`, and otherwise `open`.
      */
     public record ZooKeeperAccess(
             @Key @Nullable Path authFile,
@@ -622,10 +643,12 @@ public record Configuration(
     }
 
     /**
-     * @param url JDBC URL of the database: `jdbc:mariadb:`, `jdbc:mysql:`, `jdbc:postgresql:` or `jdbc:sqlite:`.
+     * @param url JDBC URL of the database. It begins with `jdbc:mariadb:`, `jdbc:mysql:`, `jdbc:postgresql:` or
+     *     `jdbc:sqlite:`.
      * @param user Database user.
      * @param passwordFile File with the password of the user.
-     * @param table Table of the keys, optionally with a schema. Created if it does not exist.
+     * @param table Table that holds the keys, optionally with its schema. The node creates the table if it does not
+     *     exist.
      */
     public record JdbcStore(
             @Key(type = Key.NAME) String name,
@@ -663,9 +686,9 @@ public record Configuration(
     }
 
     /**
-     * @param endpoints Client URLs of the members, such as `[https://etcd1:2379, https://etcd2:2379]`.
-     * @param prefix Precedes every key; ends with a slash.
-     * @param user User of etcd's authentication; needs `password-file`.
+     * @param endpoints Client URLs of the etcd members, such as `[https://etcd1:2379, https://etcd2:2379]`.
+     * @param prefix Path that the node puts before every key. It must end with a slash.
+     * @param user User with which the node logs in to etcd. You must also set `password-file`.
      * @param passwordFile File with the password of the user.
      * @param tls certificates for {@code https}; null for Java's default truststore
      */
@@ -695,16 +718,16 @@ public record Configuration(
     }
 
     /**
-     * @param namespace Namespace of the Services and EndpointSlices.
+     * @param namespace Namespace in which the node creates the Services and EndpointSlices of the masters.
      * @param kubeconfig File with the address of the API server and a login. Without it, the node uses the service
      *     account of its pod.
-     * @param context Context in the kubeconfig. Default: its current one.
-     * @param serviceAccount Directory with the files `token` and `ca.crt`, if there is no `kubeconfig`. Default: that
-     *     of the pod.
-     * @param url URL of the API server, if there is no `kubeconfig`. Default: from `KUBERNETES_SERVICE_HOST` and
-     *     `KUBERNETES_SERVICE_PORT`.
-     * @param port Port of every Service, whatever the port of its master.
-     * @param ipFamily Which address of each master is published.
+     * @param context Context to use from the kubeconfig. The default is the file's current context.
+     * @param serviceAccount Directory with the files `token` and `ca.crt`, which the node uses if there is no
+     *     `kubeconfig`. The default is the service account of the node's pod.
+     * @param url URL of the API server, if there is no `kubeconfig`. The default comes from `KUBERNETES_SERVICE_HOST`
+     *     and `KUBERNETES_SERVICE_PORT`.
+     * @param port Port on which clients connect to every Service. It can differ from the master's own port.
+     * @param ipFamily Whether the node publishes the IPv4 or the IPv6 address of each master.
      */
     public record KubernetesStore(
             @Key(type = Key.NAME) String name,

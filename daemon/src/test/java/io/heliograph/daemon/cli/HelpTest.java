@@ -54,7 +54,7 @@ class HelpTest {
     void when_help_is_requested_then_all_commands_come_before_the_options() {
         String help = Run.of("--help").out();
         assertThat(help)
-                .containsSubsequence("Master discovery and failover", "Publish masters:", "--version", "Examples:");
+                .containsSubsequence("Publish the master of each", "Publish masters:", "--version", "Examples:");
         assertThat(help.substring(0, help.indexOf("Examples:")))
                 .contains(CommandRegistry.NAMES.stream()
                         .map(name -> "\n  " + name + " ")

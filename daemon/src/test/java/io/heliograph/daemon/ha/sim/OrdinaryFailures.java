@@ -47,7 +47,8 @@ final class OrdinaryFailures {
 
     /**
      * Whether the last failure of an asynchronous cluster ended while the fence hook was running. The hook can then
-     * power off a master that has returned, which is a second failure (row 20 of risks.md).
+     * power off a master that has returned, which is a second failure. See
+     * docs/risks.md#the-fence-hook-stops-a-master-that-has-just-returned.
      */
     private boolean hasEndedDuringFenceHook;
 

@@ -71,7 +71,10 @@ public record HostPort(String host, int port) {
      */
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof HostPort address && port == address.port && host.equals(address.host);
+        return other instanceof HostPort address
+                && hashCode() == address.hashCode()
+                && port == address.port
+                && host.equals(address.host);
     }
 
     @Override

@@ -60,6 +60,11 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
         return numbers.length == 0 ? "" : numbers[0] + "." + numbers[1];
     }
 
+    /** As {@link #isOlder}. */
+    public boolean isOlderThan(Flavor other) {
+        return !fullVersion.equals(other.fullVersion) && isOlder(fullVersion, other.fullVersion);
+    }
+
     /** Compares major and minor versions. An unknown version is older than any other. */
     public static boolean isOlder(String one, String other) {
         return Arrays.compare(numbers(one), numbers(other)) < 0;

@@ -82,13 +82,28 @@ public final class GtidSet {
             return isEmpty() ? other : this;
         }
         Map<String, List<long[]>> both = new HashMap<>(origins());
-        other.origins()
-                .forEach((origin, intervals) -> both.merge(origin, intervals, (one, two) -> {
-                    List<long[]> joined = new ArrayList<>(one);
-                    joined.addAll(two);
-                    return sorted(joined);
-                }));
+        other.origins().forEach((origin, intervals) -> both.merge(origin, intervals, GtidSet::joined));
         return new GtidSet(both, null);
+    }
+
+    private static List<long[]> joined(List<long[]> one, List<long[]> other) {
+        if (covers(one, other)) {
+            return one;
+        } else if (covers(other, one)) {
+            return other;
+        }
+        List<long[]> joined = new ArrayList<>(one);
+        joined.addAll(other);
+        return sorted(joined);
+    }
+
+    /** A shortcut for the usual case, in which an origin has a single interval. False in every other case. */
+    private static boolean covers(List<long[]> outer, List<long[]> inner) {
+        return outer.size() == 1
+                && inner.size() == 1
+                && outer.get(0)[0] <= inner.get(0)[0]
+                && inner.get(0)[0] <= inner.get(0)[1]
+                && inner.get(0)[1] <= outer.get(0)[1];
     }
 
     /** The transactions that are in both sets. */
@@ -273,6 +288,9 @@ public final class GtidSet {
 
     /** In ascending order, and without overlaps. */
     private static List<long[]> sorted(List<long[]> intervals) {
+        if (intervals.size() == 1) {
+            return intervals;
+        }
         List<long[]> sorted = new ArrayList<>();
         intervals.sort(Comparator.comparingLong(interval -> interval[0]));
         for (long[] each : intervals) {
@@ -304,6 +322,9 @@ public final class GtidSet {
         Map<String, List<long[]>> theirs = other.all.origins();
         origins().forEach((origin, intervals) -> {
             List<long[]> cuts = theirs.getOrDefault(origin, List.of());
+            if (covers(cuts, intervals)) {
+                return;
+            }
             List<long[]> left = new ArrayList<>();
             int next = 0;
             for (long[] each : intervals) {
@@ -376,7 +397,7 @@ public final class GtidSet {
 
     @Override
     public boolean equals(@Nullable Object other) {
-        return other instanceof GtidSet set && toString().equals(set.toString());
+        return this == other || (other instanceof GtidSet set && toString().equals(set.toString()));
     }
 
     @Override

@@ -4,7 +4,6 @@ import io.heliograph.command.RelayLog;
 import io.heliograph.format.LocalOnly;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -12,6 +11,8 @@ import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,6 +107,15 @@ public record ServerStatus(
 
     public static final String RELAY_LOG_POSITION = "relay_log_pos";
     public static final String APPLIED_SOURCE_POSITION = "exec_master_log_pos";
+
+    /**
+     * The newer and the older name of each semi-sync setting. The rules read these too often to compose them each time.
+     */
+    private static final Map<String, List<String>> SOURCE_VARIABLES = semiSyncVariables(
+            "source", "master", "enabled", "status", "clients", "timeout", "wait_point", "wait_sessions");
+
+    private static final Map<String, List<String>> REPLICA_VARIABLES =
+            semiSyncVariables("replica", "slave", "enabled", "status");
 
     private static final Pattern TRAILING_NUMBER = Pattern.compile("\\d{1,18}$");
     private static final Pattern SECONDS = Pattern.compile("\\d{1,9}(\\.\\d+)?");
@@ -467,14 +477,29 @@ public record ServerStatus(
     /**
      * The name of a semi-sync variable on this server. MySQL 8.0.26 added plugins that say source and replica for
      * master and slave.
+     *
+     * @param setting the end of the name, such as {@code enabled}
+     * @throws IllegalArgumentException for a setting that Heliograph does not use
      */
     public String semiSyncVariable(boolean isSource, String setting) {
-        String newer = "rpl_semi_sync_" + (isSource ? "source_" : "replica_") + setting;
-        return settings.containsKey(newer) ? newer : "rpl_semi_sync_" + (isSource ? "master_" : "slave_") + setting;
+        List<String> names = (isSource ? SOURCE_VARIABLES : REPLICA_VARIABLES).get(setting);
+        if (names == null) {
+            throw new IllegalArgumentException("unknown semi-sync setting " + setting);
+        }
+        return names.get(settings.containsKey(names.get(0)) ? 0 : 1);
+    }
+
+    private static Map<String, List<String>> semiSyncVariables(String newerRole, String olderRole, String... settings) {
+        return Stream.of(settings)
+                .collect(Collectors.toUnmodifiableMap(
+                        setting -> setting,
+                        setting -> List.of(
+                                "rpl_semi_sync_" + newerRole + "_" + setting,
+                                "rpl_semi_sync_" + olderRole + "_" + setting)));
     }
 
     public static boolean isOn(@Nullable String setting) {
-        return setting != null && List.of("1", "ON").contains(setting.toUpperCase(Locale.ROOT));
+        return "1".equals(setting) || "ON".equalsIgnoreCase(setting);
     }
 
     /** Whether both semi-sync plugins, source and replica, are available. */

@@ -59,6 +59,8 @@ public final class Controller {
     private static final int MANY_CLUSTERS = 50;
     /** Composing a status costs more than a probe, and no decision waits for it. */
     private static final int STATUSES_PER_TICK = 6;
+    /** Checking every skipped composition would take a fifth of a simulation's time. See {@link Memo}. */
+    private static final int STATUS_CHECK_INTERVAL = 7;
 
     /** A status is checked after each probe, call and round of its cluster, and at least this often. */
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(10);
@@ -92,7 +94,7 @@ public final class Controller {
         private @Nullable ClusterController controller;
 
         private @Nullable ClusterStatus status;
-        private final Memo<ClusterStatus> composition = new Memo<>();
+        private final Memo<ClusterStatus> composition = new Memo<>(STATUS_CHECK_INTERVAL);
         /** The diagnosis that {@link #status} was composed of. */
         private Diagnosis shown = Diagnosis.NONE;
         /** When the status is checked again; null for the next tick. */

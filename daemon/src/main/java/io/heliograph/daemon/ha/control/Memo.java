@@ -14,8 +14,22 @@ import org.jspecify.annotations.Nullable;
  * @param <T> the result, which must have {@code equals}
  */
 final class Memo<T> {
+    private final int checkInterval;
+    private long skips;
     private Optional<?> lastInputs = Optional.empty();
     private @Nullable T result;
+
+    Memo() {
+        this(1);
+    }
+
+    /**
+     * @param checkInterval assertions check one of this many skipped evaluations; above 1 only if no decision reads the
+     *     result
+     */
+    Memo(int checkInterval) {
+        this.checkInterval = checkInterval;
+    }
 
     /** Whether {@link #get} would skip the rule. */
     boolean isCurrent(Optional<?> inputs) {
@@ -26,7 +40,8 @@ final class Memo<T> {
     T get(Optional<?> inputs, Supplier<T> rule) {
         T last = result;
         if (last != null && isCurrent(inputs)) {
-            assert last.equals(rule.get()) : "without news, " + last + " has become " + rule.get();
+            assert skips++ % checkInterval != 0 || last.equals(rule.get())
+                    : "without news, " + last + " has become " + rule.get();
             return last;
         }
         T next = rule.get();

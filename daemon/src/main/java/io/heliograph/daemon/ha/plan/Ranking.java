@@ -73,10 +73,10 @@ public record Ranking(RegisteredCluster cluster, ClusterView view) implements Co
      * series (MySQL manual, "Replication Compatibility Between MySQL Versions").
      */
     public boolean isTooNew(HostPort server) {
+        Flavor flavor = status(server).flavor();
         return view.results()
-                .anyMatch(other -> other.isReachable()
-                        && Flavor.isOlder(
-                                other.server().version(), status(server).version()));
+                .anyMatch(
+                        other -> other.isReachable() && other.server().flavor().isOlderThan(flavor));
     }
 
     /** The lower, the better. */

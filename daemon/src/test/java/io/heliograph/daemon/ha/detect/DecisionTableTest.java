@@ -58,45 +58,73 @@ class DecisionTableTest {
 
     static List<Row> rows() {
         return List.of(
-                new Row("The master is writable and has replicas.", "1W 2r<1+ 3r<1+", 1, Condition.NONE),
-                new Row("The master is dead.", "1x 2r<1 3r<1", 1, Condition.DEAD_MASTER),
+                new Row("db1 is writable and has replicas.", "1W 2r<1+ 3r<1+", 1, Condition.NONE),
+                new Row("db1 is dead.", "1x 2r<1 3r<1", 1, Condition.DEAD_MASTER),
                 new Row(
-                        "Dead master: a replica was promoted, and another was repointed to it.",
+                        "db1 is dead. db2 was promoted, and db3 was repointed to it.",
                         "1x 2W 3r<2+* 4r<1",
                         2,
                         Condition.NONE),
-                new Row("Dead master: the only healthy replica was promoted.", "1x 2W 3r<2+ 4x", 2, Condition.NONE),
                 new Row(
-                        "Dead master: another replica has the promoted one as its source.",
+                        "db1 is dead. Its only healthy replica, db2, was promoted.",
+                        "1x 2W 3r<2+ 4x",
+                        2,
+                        Condition.NONE),
+                new Row(
+                        "db1 is dead. db2 was promoted, and db3 has db2 as its source but is not replicating.",
                         "1x 2W 3r<2",
                         2,
                         Condition.NONE),
                 new Row(
-                        "Dead master: another replica still has it as its source.",
+                        "db1 is dead. db2 was promoted, but db3 still has db1 as its source.",
                         "1x 2W 3r<1",
                         1,
                         Condition.UNCONFIRMED_MASTER),
-                new Row("Dead master: two replicas were promoted.", "1x 2W 3W", 1, Condition.UNCONFIRMED_MASTER),
-                new Row("Dead master: a copy was detached before.", "1x 2Wc", 1, Condition.UNCONFIRMED_MASTER),
-                new Row("Dead master: a replica was restarted writable.", "1x 2Wn", 1, Condition.UNCONFIRMED_MASTER),
-                new Row("The master replicates from a promoted replica.", "1r<2+* 2W 3r<1+", 2, Condition.NONE),
+                new Row("db1 is dead. Both db2 and db3 were promoted.", "1x 2W 3W", 1, Condition.UNCONFIRMED_MASTER),
                 new Row(
-                        "All replicas of a reachable master were promoted or repointed (not MySQL).",
+                        "db1 is dead. db2 is writable, but was detached before db1 died.",
+                        "1x 2Wc",
+                        1,
+                        Condition.UNCONFIRMED_MASTER),
+                new Row(
+                        "db1 is dead. db2 is writable only because it has restarted.",
+                        "1x 2Wn",
+                        1,
+                        Condition.UNCONFIRMED_MASTER),
+                new Row("db2 was promoted, and db1 replicates from it.", "1r<2+* 2W 3r<1+", 2, Condition.NONE),
+                new Row(
+                        "db1 is still writable. db2 was promoted, and has taken all other replicas (not on MySQL).",
                         "1W 2W 3r<2+*",
                         2,
                         Condition.SPLIT_BRAIN),
-                new Row("The same, but an unmonitored replica remains.", "1Wu 2W 3r<2+*", 1, Condition.SPLIT_BRAIN),
                 new Row(
-                        "A replica was detached, alone or with its replicas.",
+                        "db2 was promoted, but db1 is still writable and has an unmonitored replica.",
+                        "1Wu 2W 3r<2+*",
+                        1,
+                        Condition.SPLIT_BRAIN),
+                new Row(
+                        "db2 was detached and is writable, but db1 is still writable and has a replica.",
                         "1W 2Wc 3r<2+ 4r<1+",
                         1,
                         Condition.SPLIT_BRAIN),
-                new Row("The same, with a read-only master.", "1r 2W 3r<2+ 4r<1+", 1, Condition.UNCONFIRMED_MASTER),
-                new Row("Only replicas reach the master.", "1x 2r<1+ 3r<1+", 1, Condition.UNREACHABLE_MASTER),
-                new Row("The master responds with an error.", "1? 2r<1 3W", 1, Condition.PROBE_FAILED),
+                new Row(
+                        "db2 was detached and is writable. db1 is read-only, but still has a replica.",
+                        "1r 2W 3r<2+ 4r<1+",
+                        1,
+                        Condition.UNCONFIRMED_MASTER),
+                new Row(
+                        "The replicas reach db1, but the nodes do not.",
+                        "1x 2r<1+ 3r<1+",
+                        1,
+                        Condition.UNREACHABLE_MASTER),
+                new Row("db1 responds with an error.", "1? 2r<1 3W", 1, Condition.PROBE_FAILED),
                 new Row("All servers are read-only.", "1r 2r<1+ 3r<1+", 1, Condition.MASTER_READ_ONLY),
-                new Row("Another or an empty server has the address.", "1We 2r<1 3r<1", 1, Condition.DATA_CHANGED),
-                new Row("The published master is not monitored.", "2r<1+ 3r<1+", 1, Condition.MASTER_UNMONITORED),
+                new Row(
+                        "A different or empty server responds at the address of db1.",
+                        "1We 2r<1 3r<1",
+                        1,
+                        Condition.DATA_CHANGED),
+                new Row("db1 is not a monitored server.", "2r<1+ 3r<1+", 1, Condition.MASTER_UNMONITORED),
                 new Row(
                         "All servers were repointed to an unmonitored one.",
                         "1r<9+* 2r<9+* 3r<9+*",
@@ -105,8 +133,18 @@ class DecisionTableTest {
                 new Row("No replica is replicating.", "1W 2r<1 3r<1", 1, Condition.REPLICATION_STOPPED),
                 new Row("A replica is writable.", "1W 2W<1+ 3r<1+", 1, Condition.WRITABLE_REPLICA),
                 new Row("A replica responds with an error.", "1W 2r<1+ 3?", 1, Condition.NONE),
-                new Row("A hook reports a promoted server.", "1W 2W<1 3r<1", 2, 2, Condition.SPLIT_BRAIN),
-                new Row("A hook reports a server without the data.", "1x 2We 3r<1", 2, 1, Condition.DATA_CHANGED));
+                new Row(
+                        "A hook reports db2 as promoted, while db1 is still writable.",
+                        "1W 2W<1 3r<1",
+                        2,
+                        2,
+                        Condition.SPLIT_BRAIN),
+                new Row(
+                        "A hook reports db2 as promoted, but db2 lacks the data of db1.",
+                        "1x 2We 3r<1",
+                        2,
+                        1,
+                        Condition.DATA_CHANGED));
     }
 
     private static HostPort server(char number) {

@@ -5,7 +5,7 @@
 #
 #   NAME  consul, zookeeper, etcd, mariadb, mariadb-11.8, postgresql, mysql-8.0, mysql-8.4, mysql-9, kubernetes, kube-proxy, coredns, chromium, haproxy,
 #         pgbouncer, promtool, mariadb-backup, mysqlbinlog, sshd, sysbench, openssl, curl, jq, cc, shellcheck, namespaces (ip and nft),
-#         or packaging (what a release needs); all of them by default
+#         mkdocs (with its theme), or packaging (what a release needs); all of them by default
 #
 # Keeps what is installed already, so a second run is quick. Unpacks Consul, MariaDB 11.8, MySQL, promtool, etcd, CoreDNS and Kubernetes into
 # integration-tests/.servers; all but Consul, MariaDB, MySQL 9 and promtool need micromamba. The others are Debian packages and need root, or sudo
@@ -67,6 +67,7 @@ is_installed() {
     sshd) has sshd && has ssh ;;
     kubernetes) have_kubernetes ;;
     chromium) have_program CHROMIUM chromium && have_program CHROMEDRIVER chromedriver ;;
+    mkdocs) has mkdocs && [[ "$(mkdocs build --help)" == *material* ]] ;; # the help lists the installed themes
     namespaces) has ip && has nft ;;
     packaging) has gpg && has gpg-agent && has dpkg-scanpackages && has objcopy && has systemctl && has pgrep ;;
     *) have_program "$(tr '[:lower:]-' '[:upper:]_' <<<"$1")" "$1" ;;
@@ -338,7 +339,7 @@ fetch_programs() {
 # --- main ---------------------------------------------------------------------------------------------------------
 
 all=(consul zookeeper etcd mariadb mariadb-11.8 postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes kube-proxy coredns chromium haproxy pgbouncer promtool
-  openssl curl jq cc shellcheck mariadb-backup mysqlbinlog sshd sysbench namespaces packaging)
+  openssl curl jq cc shellcheck mariadb-backup mysqlbinlog sshd sysbench namespaces mkdocs packaging)
 [ $# -gt 0 ] || set -- "${all[@]}"
 for name in "$@"; do
   if [ "$name" = -h ] || [ "$name" = --help ]; then
@@ -368,6 +369,7 @@ for name in "$@"; do
     sshd) packages+=(openssh-server openssh-client) ;;
     mariadb) packages+=(mariadb-server) ;;
     chromium) packages+=(chromium chromium-driver) ;;
+    mkdocs) packages+=(mkdocs mkdocs-material) ;;
     cc) packages+=(gcc libc6-dev) ;;
     namespaces) packages+=(iproute2 nftables) ;;
     packaging) packages+=(gnupg dpkg-dev binutils systemd procps) ;;

@@ -147,7 +147,7 @@ done
 start_cluster
 
 started=$SECONDS
-page=master-discovery.md
+page='master-discovery.md'
 follow '[1-3]'
 follow 4
 assert_printed '^mysql/master/orders:db1:3306$'
@@ -166,7 +166,7 @@ follow 9
 await has_masters db1 db1 db1
 assert_page_followed
 
-page=automatic-failover.md
+page='automatic-failover.md'
 follow '[12]'
 follow 3
 assert_printed 'failover readiness: ready'

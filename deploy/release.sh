@@ -2,20 +2,21 @@
 # Builds a release from the last commit, and tests it; or only a package, to install it.
 #
 #   deploy/release.sh --package VERSION
-#   deploy/release.sh [--offline] [--no-test] [--sign=KEY] VERSION [PREVIOUS]
+#   deploy/release.sh [--offline] [--no-test] [--maintainer=CONTACT [--sign=KEY]] VERSION [PREVIOUS]
 #
-#   VERSION    for example 0.1.0
-#   PREVIOUS   the .deb file of the previous version, to test the upgrade; without it, the new files with a lower version. It stays
-#              in the apt repository, so that operators can return to it.
-#   --package  build the Debian package only: once, and without tests
-#   --offline  continue if the vulnerability database is unreachable; never publish such a release
-#   --no-test  do not run test-release.sh at the end
-#   --sign     the GnuPG key of the apt repository; without it, a new one that is not kept, for tests
+#   VERSION       for example 0.1.0
+#   PREVIOUS      the .deb file of the previous version, to test the upgrade; without it, the new files with a lower
+#                 version. It stays in the apt repository, so that operators can return to it.
+#   --package     build the Debian package only: once, and without tests
+#   --offline     skip the vulnerability scan; the result cannot be uploaded
+#   --no-test     do not run test-release.sh at the end
+#   --maintainer  the package's maintainer, as "Name <address>"; by default, the package says that it is a local build
+#   --sign        sign the checksums with this GnuPG key, and create a signed apt repository
 #
-# Creates in target/release: a tarball and a Debian package that use the machine's Java, a container image with the newest Java
-# of this distribution, the bill of materials, SHA256SUMS, and apt, a signed repository that any web server can serve. Needs
-# Debian or Ubuntu, a JDK 17, Maven and GnuPG. Two builds of one commit have the same files, except for the signature. The test
-# installs the package on this machine, as root, and purges it; it runs the image if there is a Docker engine.
+# Creates in target/release: a tarball and a Debian package that use the machine's Java, a container image with the
+# newest Java 17 of this distribution, the bill of materials, and SHA256SUMS. Fails if two builds of the commit differ.
+# Needs Debian, a JDK 17, Maven and git; --package needs only dpkg-deb of Debian. The test installs the package on this
+# machine, as root, and purges it; it runs the image if there is a Docker engine. See docs/how-to/release.md.
 set -euo pipefail
 
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
@@ -34,6 +35,7 @@ package_only=
 offline=
 test=yes
 key=
+maintainer=
 declare -a arguments=()
 for argument in "$@"; do
   case "$argument" in
@@ -41,8 +43,9 @@ for argument in "$@"; do
     --offline) offline=yes ;;
     --no-test) test= ;;
     --sign=?*) key="${argument#*=}" ;;
+    --maintainer=?*) maintainer="${argument#*=}" ;;
     -h | --help)
-      sed -n '2,20s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
+      sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
       exit 0
       ;;
     -*) fail "unknown option $argument; see --help" ;;
@@ -53,11 +56,27 @@ version="${arguments[0]:-}"
 previous="${arguments[1]:-}"
 [[ "$version" =~ ^[0-9]+\.[0-9]+\.[0-9]+$ ]] || fail "the version must be like 0.1.0, not '$version'"
 [ -z "$previous" ] || [ -r "$previous" ] || fail "cannot read $previous"
+contact='^[^<>[:cntrl:]]+ <[^<>@[:space:]]+@[^<>@[:space:]]+>$'
+[[ -z "$maintainer" || "$maintainer" =~ $contact ]] ||
+  fail "the maintainer must be like 'Name <address>', not '$maintainer'"
+[[ "$maintainer" != *'.invalid>' ]] || fail "the maintainer needs an address that receives mail, not '$maintainer'"
+[ -z "$key" ] || [ -z "$package_only" ] || fail "--package excludes --sign"
+[ -z "$key" ] || [ -n "$maintainer" ] || fail "--sign needs --maintainer"
 tools=(mvn java git dpkg-deb)
-[ -n "$package_only" ] || tools+=(dpkg-scanpackages apt-get gpg)
+[ -n "$package_only" ] || tools+=(apt-get)
+[ -n "$package_only$offline" ] || tools+=(curl)
+[ -z "$key" ] || tools+=(dpkg-scanpackages gpg)
 for tool in "${tools[@]}"; do
-  command -v "$tool" >/dev/null || fail "needs $tool"
+  command -v "$tool" >/dev/null ||
+    fail "needs $tool; on Debian, run integration-tests/install-servers.sh build packaging"
 done
+
+sign() { gpg --batch --quiet --armor --local-user "$key" "$@"; }
+[ -z "$key" ] || sign --detach-sign </dev/null >/dev/null ||
+  fail "cannot sign with the key $key: it is unknown, has expired, or needs a passphrase"
+
+# Maven ends before the optimizing compiler would pay off.
+export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}"
 architecture="$(dpkg --print-architecture)"
 SOURCE_DATE_EPOCH="$(git -c "safe.directory=$root" -C "$root" log -1 --format=%ct)"
 export SOURCE_DATE_EPOCH
@@ -71,7 +90,7 @@ build() {
   mkdir -p "$1"
   git -c "safe.directory=$root" -C "$root" archive HEAD | tar -x -C "$1"
   local old
-  old="$(sed -n 's:.*<version>\(.*-SNAPSHOT\)</version>.*:\1:p' "$1/pom.xml" | head -n 1)"
+  old="$(sed -n 's:^  <version>\(.*\)</version>.*:\1:p' "$1/pom.xml" | head -n 1)"
   sed -i "s:<version>$old</version>:<version>$version</version>:" "$1"/pom.xml "$1"/*/pom.xml
   (cd "$1" && mvn -B -ntp -q -P '!lint,man' -Dmaven.test.skip=true -pl daemon -am package)
 }
@@ -114,7 +133,7 @@ write_control() {
 Package: heliograph
 Version: $1
 Architecture: all
-Maintainer: The Heliograph maintainers <maintainers@heliograph.invalid>
+Maintainer: ${maintainer:-Local build <root@localhost>}
 Installed-Size: $(du -sk --exclude=DEBIAN "$2" | cut -f1)
 Depends: default-jre-headless (>= 2:1.17) | java17-runtime-headless, adduser
 Section: database
@@ -197,28 +216,20 @@ JSON
 # A flat repository: the packages, their list, and its signature. It expires after half a year: an attacker who controls the web
 # server could otherwise withhold updates indefinitely.
 build_repository() {
-  local apt="$release/apt" keys="${GNUPGHOME:-$HOME/.gnupg}" format='%a, %d %b %Y %T UTC'
+  local apt="$work/apt" format='%a, %d %b %Y %T UTC'
   mkdir "$apt"
   cp "$release/$package" ${previous:+"$previous"} "$apt"
   (cd "$apt" && dpkg-scanpackages --multiversion . 2>/dev/null >Packages && gzip -9nk Packages)
-  if [ -z "$key" ]; then
-    key=heliograph-test
-    keys="$(mktemp -d)" # the path of the agent's socket must be short
-    gpg --homedir "$keys" --batch --quiet --passphrase '' --quick-generate-key "$key" ed25519 sign never
-    say "apt: signed with a new key, for tests"
-  fi
   {
     printf 'Origin: Heliograph\nLabel: Heliograph\nDate: %s\nValid-Until: %s\nSHA256:\n' \
       "$(date -u -d "@$SOURCE_DATE_EPOCH" "+$format")" "$(date -u -d '+180 days' "+$format")"
     (cd "$apt" && for file in Packages Packages.gz; do
       printf ' %s %s %s\n' "$(sha256sum <"$file" | cut -d' ' -f1)" "$(stat -c %s "$file")" "$file"
     done)
-  } | gpg --homedir "$keys" --batch --quiet --local-user "$key" --clearsign >"$apt/InRelease"
-  gpg --homedir "$keys" --batch --armor --export "$key" >"$apt/heliograph.asc"
-  if [ "$key" = heliograph-test ]; then
-    gpgconf --homedir "$keys" --kill gpg-agent
-    rm -rf "$keys"
-  fi
+  } | sign --clearsign >"$apt/InRelease"
+  gpg --batch --armor --export "$key" >"$apt/heliograph.asc"
+  cp "$apt/heliograph.asc" "$release"
+  pack -C "$work" -cf - apt | gzip -1n >"$release/heliograph-$version-apt.tar.gz"
 }
 
 if [ -n "$previous" ]; then
@@ -255,13 +266,17 @@ cp "$work/heliograph-$version/share/doc/heliograph/bom.json" "$release/heliograp
 install_files "$work/files"
 build_package
 build_image
-(cd "$release" && sha256sum ./* >SHA256SUMS)
-build_repository
+[ -z "$key" ] || build_repository
+if [ -z "$offline" ]; then
+  status=0
+  "$root/deploy/vulnerabilities.sh" "$release/heliograph-$version-bom.json" | tee "$work/scan" || status=$?
+  [ "$status" -ne 1 ] || fail "a library has a known vulnerability: see above"
+  [ "$status" -eq 0 ] || fail "the libraries were not checked: see above, or use --offline for a test"
+  mv "$work/scan" "$release/vulnerability-scan.txt" # the upload requires it
+fi
+(cd "$release" && sha256sum -- * >SHA256SUMS)
+[ -z "$key" ] || sign --detach-sign "$release/SHA256SUMS"
 (cd "$release" && stat -c '%s %n' -- * | awk '{ printf "%8.1f MB  %s\n", $1 / 1000000, $2 }')
-status=0
-"$root/deploy/vulnerabilities.sh" "$release/heliograph-$version-bom.json" || status=$?
-[ "$status" -ne 1 ] || fail "a library has a known vulnerability: see above"
-[ "$status" -eq 0 ] || [ -n "$offline" ] || fail "the libraries were not checked: see above, or use --offline for a test"
 
 rm -rf "$work"
 [ -z "$test" ] || "$root/deploy/test-release.sh" "$release" ${previous:+"$previous"}

@@ -25,6 +25,8 @@ fail() {
 }
 
 package="$(ls "$release"/heliograph_*.deb)"
+version="$(dpkg-deb --field "$package" Version)"
+repository="$release/heliograph-$version-apt.tar.gz" # only in a signed release
 [ "$(id -u)" -eq 0 ] || fail "needs root"
 for path in /usr/lib/heliograph /etc/heliograph /var/lib/heliograph; do
   [ ! -e "$path" ] || fail "$path exists: use a machine without Heliograph"
@@ -55,7 +57,7 @@ install_package() { DEBIAN_FRONTEND=noninteractive apt-get -y -q install --allow
 install_from_repository() {
   local apt="$work/apt"
   mkdir -p "$apt/lists/partial"
-  cp -r "$release/apt" "$apt/repository"
+  tar -xzf "$repository" -C "$apt" --one-top-level=repository --strip-components=1
   chmod go+x "$work"
   echo "deb [signed-by=$apt/repository/heliograph.asc] file:$apt/repository ./" >"$apt/sources.list"
   local options=(-y -q -o "Dir::Etc::sourcelist=$apt/sources.list" -o Dir::Etc::sourceparts=- -o "Dir::State::lists=$apt/lists"
@@ -92,6 +94,12 @@ check_manual_pages() {
   done
 }
 
+(cd "$release" && sha256sum --check --quiet SHA256SUMS)
+if [ -e "$repository" ]; then
+  gpg --homedir "$work" --dearmor <"$release/heliograph.asc" >"$work/key.gpg"
+  gpgv --keyring "$work/key.gpg" "$release"/SHA256SUMS{.asc,} 2>"$work/signature.log" || fail "the signature is not valid"
+fi
+
 if [ -z "$previous" ]; then
   previous="$work/heliograph_before.deb"
   dpkg-deb --raw-extract "$package" "$work/before"
@@ -112,7 +120,7 @@ export XDG_CONFIG_HOME="$work/settings"
 await heliograph cluster add orders 127.0.0.1:3306
 
 say "upgrading to $(basename "$package")"
-install_from_repository
+if [ -e "$repository" ]; then install_from_repository; else install_package "$package"; fi
 await heliograph publish orders 127.0.0.2:3306 # the old server still runs
 stop_server
 start=$(date +%s%N)
@@ -138,6 +146,9 @@ apt-get -y -q purge heliograph >>"$work/apt.log" 2>&1
 say "running the service with systemd"
 "$(dirname "${BASH_SOURCE[0]}")/test-systemd.sh" "$package"
 
+say "installing the tarball as install.md says"
+"$(dirname "${BASH_SOURCE[0]}")/test-systemd.sh" "$release/heliograph-$version.tar.gz"
+
 say "following the tutorial"
 "$(dirname "${BASH_SOURCE[0]}")/test-tutorial.sh" "$package" | tail -n 1
 
@@ -147,7 +158,7 @@ if ! docker info >/dev/null 2>&1; then
 fi
 say "running the image"
 docker load -i "$release"/heliograph-*-image.tar.gz >"$work/load.log"
-image="heliograph:$(basename "$release"/heliograph-*-image.tar.gz | cut -d- -f2)"
+image="heliograph:$version"
 mkdir "$work/image"
 cat >"$work/image/heliograph.yaml" <<YAML
 group: image

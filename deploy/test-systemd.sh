@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
 # Tests the service of a package with systemd, in a copy of this machine: start, reload, crash, upgrade and purge.
 #
-#   deploy/test-systemd.sh PACKAGE
+#   deploy/test-systemd.sh PACKAGE|TARBALL
 #
+# A tarball is installed with the commands of docs/how-to/install.md, and is neither upgraded nor purged.
 # The copy has no network. Needs root, Debian's systemd and overlayfs.
 set -euo pipefail
 
-package="$(readlink -f "$1")"
+file="$(readlink -f "$1")"
+page="$(dirname "${BASH_SOURCE[0]}")/../docs/how-to/install.md"
 work="$(mktemp -d)"
 # shellcheck source=deploy/machines.sh
 . "$(dirname "${BASH_SOURCE[0]}")/machines.sh"
@@ -32,14 +34,28 @@ operate() { run env HELIOGRAPH_CLI=/root/test/cli XDG_CONFIG_HOME=/root/settings
 status_contains() { [[ "$(operate status)" == *"$1"* ]]; }
 service_pid() { run systemctl show --property MainPID --value heliograph; }
 
+# Runs the first code block under the heading "Tarball". The page may name an earlier version.
+install_tarball() {
+  local commands
+  commands="$(awk '/^#+ Tarball$/ { found = 1 } found && /^```/ { if (inside++) exit; next } inside' "$page")"
+  [[ "$commands" =~ heliograph-[0-9.]+\.tar\.gz ]] || fail "install.md has no commands that install the tarball"
+  commands="${commands//"${BASH_REMATCH[0]}"/${file##*/}}"
+  run bash -euc "sudo() { \"\$@\"; }; cd /root; $commands" >"$work/install.log" 2>&1
+}
+
 trap cleanup EXIT
 trap 'exit 130' INT TERM
 
 prepare_machines
-cp "$package" "$work/base/root/heliograph.deb"
+cp "$file" "$work/base/root"
 boot node --private-network
 
-run apt-get -y -q install /root/heliograph.deb >"$work/install.log" 2>&1
+! run id heliograph >/dev/null 2>&1 || run userdel heliograph # a purged package leaves its account on this machine
+if [[ "$file" == *.deb ]]; then
+  run apt-get -y -q install "/root/${file##*/}" >"$work/install.log" 2>&1
+else
+  install_tarball
+fi
 ! run systemctl is-active --quiet heliograph || fail "the installation started a node without a configuration"
 run sh -c 'cd /root && heliograph init --group test dc1=127.0.0.1 &&
   install -o heliograph -g heliograph -m 0600 test/dc1/* /etc/heliograph/ && mkdir settings && ln -s ../test/cli settings/heliograph' >/dev/null
@@ -61,9 +77,10 @@ old="$(service_pid)"
 run kill -9 "$old"
 await operate kv get mysql/master/orders
 [ "$(service_pid)" != "$old" ] || fail "the node did not restart after a crash"
+[[ "$file" == *.deb ]] || exit 0
 
 old="$(service_pid)"
-run apt-get -y -q install --reinstall /root/heliograph.deb >"$work/upgrade.log" 2>&1
+run apt-get -y -q install --reinstall "/root/${file##*/}" >"$work/upgrade.log" 2>&1
 [ "$(service_pid)" != "$old" ] || fail "the upgrade did not restart the node"
 await operate kv get mysql/master/orders
 

@@ -5,12 +5,14 @@
 #
 #   NAME  consul, zookeeper, etcd, mariadb, mariadb-11.8, postgresql, mysql-8.0, mysql-8.4, mysql-9, kubernetes, kube-proxy, coredns, chromium, haproxy,
 #         pgbouncer, promtool, mariadb-backup, mysqlbinlog, sshd, sysbench, openssl, curl, jq, cc, shellcheck, namespaces (ip and nft),
+#         actionlint, gh, skopeo, docker-registry, mmdebstrap, newest-jdk, build (a JDK, Maven and basic tools),
 #         mkdocs (with its theme), or packaging (what a release needs); all of them by default
 #
-# Keeps what is installed already, so a second run is quick. Unpacks Consul, MariaDB 11.8, MySQL, promtool, etcd, CoreDNS and Kubernetes into
-# integration-tests/.servers; all but Consul, MariaDB, MySQL 9 and promtool need micromamba. The others are Debian packages and need root, or sudo
-# without a password. If a server cannot be installed, its tests print "skipped: needs ..."; with CI=true the exit code is 1. Starts no
-# services.
+# Keeps what is installed already, so a second run is quick. Unpacks Consul, MariaDB 11.8, MySQL 9, promtool and
+# docker-registry from Debian into integration-tests/.servers. MySQL 8, etcd, CoreDNS, Kubernetes, actionlint and the
+# newest JDK go there too, from conda-forge, and need micromamba. The others are Debian packages and need root, or sudo
+# without a password. If a server cannot be installed, its tests print "skipped: needs ..."; with CI=true the exit code
+# is 1. Starts no services.
 set -uo pipefail
 
 here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
@@ -22,6 +24,7 @@ consul_suite=bullseye
 mariadb_suite=trixie
 mysql_suite=sid
 kubernetes_release=1.34
+jdk_release=25
 
 say() { printf '%s\n' "$*"; }
 
@@ -53,6 +56,16 @@ have_kubernetes() {
   [ -x "$server" ] && [ -x "${server%/*}/etcd" ] && [ -x "${server%/*}/kubectl" ]
 }
 
+have_newest_jdk() {
+  local jdk version
+  for jdk in /usr/lib/jvm/* "$servers/jdk/lib/jvm" ${JAVA_HOME:+"$JAVA_HOME"}; do
+    [ -x "$jdk/bin/javac" ] || continue
+    version="$(sed -n 's/^JAVA_VERSION="\([0-9]*\).*/\1/p' "$jdk/release")"
+    [ "${version:-0}" -lt "$jdk_release" ] || return 0
+  done
+  return 1
+}
+
 is_installed() {
   case "$1" in
     zookeeper) [ -n "${ZOOKEEPER_CLASSPATH:-}" ] || [ -r /usr/share/java/zookeeper.jar ] ;;
@@ -69,6 +82,8 @@ is_installed() {
     chromium) have_program CHROMIUM chromium && have_program CHROMEDRIVER chromedriver ;;
     mkdocs) has mkdocs && [[ "$(mkdocs build --help)" == *material* ]] ;; # the help lists the installed themes
     namespaces) has ip && has nft ;;
+    newest-jdk) have_newest_jdk ;;
+    build) has javac && has mvn && has git && has curl && has bzip2 && has pgrep ;;
     packaging) has gpg && has gpg-agent && has dpkg-scanpackages && has objcopy && has systemctl && has pgrep ;;
     *) have_program "$(tr '[:lower:]-' '[:upper:]_' <<<"$1")" "$1" ;;
   esac
@@ -212,16 +227,16 @@ fetch_consul() {
   }
 }
 
-# Only the program that tests alert rules; Prometheus itself is not needed.
-fetch_promtool() {
-  say "downloading promtool"
-  unpack_package prometheus || { may_be_root && as_root apt-get -q update >>"$log" 2>&1 && unpack_package prometheus; } || {
-    say "cannot download promtool: see $log"
+# Takes one program from a package, whose service is not wanted. $1: the program; $2: the package.
+unpack_program() {
+  say "downloading $1"
+  unpack_package "$2" || { may_be_root && as_root apt-get -q update >>"$log" 2>&1 && unpack_package "$2"; } || {
+    say "cannot download $1: see $log"
     return 1
   }
   mkdir -p "$servers/bin"
-  mv "$servers/prometheus/usr/bin/promtool" "$servers/bin/promtool"
-  rm -rf "$servers/prometheus"
+  mv "$servers/$2/usr/bin/$1" "$servers/bin"
+  rm -rf "${servers:?}/$2"
 }
 
 # Unpacks packages of another suite with all their libraries, libc included. $1: the directory; $2: the suite; the other arguments are
@@ -321,6 +336,13 @@ fetch_mysqlbinlog() {
     ln -sf ../mysql-client/bin/{mysql,mysqlbinlog} "$servers/bin" || say "cannot download mysqlbinlog: see $log"
 }
 
+fetch_jdk() {
+  say "downloading JDK $jdk_release"
+  rm -rf "$servers/jdk"
+  micromamba create -q -y -p "$servers/jdk" -c conda-forge "openjdk=$jdk_release" >>"$log" 2>&1 ||
+    say "cannot download JDK $jdk_release: see $log"
+}
+
 # Takes programs that need no other package from conda-forge, and keeps no copy in the package cache.
 # $1: the name of the server; $2: its programs, separated by spaces; the other arguments are their packages.
 fetch_programs() {
@@ -339,7 +361,8 @@ fetch_programs() {
 # --- main ---------------------------------------------------------------------------------------------------------
 
 all=(consul zookeeper etcd mariadb mariadb-11.8 postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes kube-proxy coredns chromium haproxy pgbouncer promtool
-  openssl curl jq cc shellcheck mariadb-backup mysqlbinlog sshd sysbench namespaces mkdocs packaging)
+  openssl curl jq cc shellcheck mariadb-backup mysqlbinlog sshd sysbench namespaces mkdocs packaging
+  actionlint gh skopeo docker-registry mmdebstrap newest-jdk build)
 [ $# -gt 0 ] || set -- "${all[@]}"
 for name in "$@"; do
   if [ "$name" = -h ] || [ "$name" = --help ]; then
@@ -357,13 +380,15 @@ for name in "$@"; do
   ! is_installed "$name" || continue
   case "$name" in
     consul) is_debian && fetch_consul ;;
-    promtool) is_debian && fetch_promtool ;;
+    promtool) is_debian && unpack_program promtool prometheus ;;
+    docker-registry) is_debian && unpack_program "$name" "$name" ;;
     mariadb-11.8) is_debian && fetch_mariadb ;;
     mysql-9) is_debian && fetch_mysql ;;
     mysql-8.*) has_micromamba "$name" && fetch_mysql_release "${name#mysql-}" ;;
     kubernetes) fetch_programs "$name" 'etcd kubectl kube-apiserver' etcd kubernetes-{server,client}="$kubernetes_release" ;;
     kube-proxy) fetch_programs "$name" kube-proxy "kubernetes-node=$kubernetes_release" ;;
-    etcd | coredns) fetch_programs "$name" "$name" "$name" ;;
+    newest-jdk) has_micromamba "$name" && fetch_jdk ;;
+    etcd | coredns | actionlint) fetch_programs "$name" "$name" "$name" ;;
     mysqlbinlog) has_micromamba "$name" && fetch_mysqlbinlog ;;
     mariadb-backup) packages+=(mariadb-backup) ;;
     sshd) packages+=(openssh-server openssh-client) ;;
@@ -372,6 +397,7 @@ for name in "$@"; do
     mkdocs) packages+=(mkdocs mkdocs-material) ;;
     cc) packages+=(gcc libc6-dev) ;;
     namespaces) packages+=(iproute2 nftables) ;;
+    build) packages+=(openjdk-17-jdk-headless maven git ca-certificates curl bzip2 procps) ;;
     packaging) packages+=(gnupg dpkg-dev binutils systemd procps) ;;
     *) packages+=("$name") ;;
   esac

@@ -1,15 +1,23 @@
 #!/usr/bin/env bash
-# Builds a release from the last commit and tests it, with images of the servers that are installed on this machine.
+# Tests a release, with images of the servers that are installed on this machine. Installs what it needs, as root on
+# Debian.
 #
-#   integration-tests/with-docker.sh integration-tests/release-tests.sh
+#   integration-tests/with-docker.sh integration-tests/release-tests.sh [DIRECTORY]
 #
-# Runs deploy/release.sh --offline, which needs no registry and skips the vulnerability scan. Never publish the result.
+# DIRECTORY has the files that .ci/release created. Without it, rehearse-release.sh first builds the last commit.
 set -euo pipefail
 
 here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
+release="${1:-$here/../target/release}"
+
+CI=true "$here/install-servers.sh" build packaging consul mariadb haproxy namespaces gh skopeo docker-registry
+[ $# -gt 0 ] || "$here/rehearse-release.sh"
+
+echo "uploading to a registry on loopback"
+"$here/../deploy/test-upload.sh" "$release"
 
 if docker info >/dev/null 2>&1; then
   "$here/server-images.sh" consul haproxy mariadb
   export CONSUL_IMAGE=heliograph-test-consul HAPROXY_IMAGE=heliograph-test-haproxy MARIADB_IMAGE=heliograph-test-mariadb
 fi
-exec "$here/../deploy/release.sh" --offline 0.1.0
+exec "$here/../deploy/test-release.sh" "$release"

@@ -11,20 +11,23 @@ jobs:
         part: [ha, raft, stores, interfaces, traffic, production, endurance, upgrade, newest-jdk, containers, release]
     runs-on: ubuntu-24.04
     # the servers and packages that the tests install are Debian's
-    container: { image: "debian:12", options: --privileged }
-    timeout-minutes: 90
+    container: { image: "debian:12", options: --privileged --init }
+    # longer than the timeout of a step in .ci/nightly, so that the logs of a step that hangs are kept
+    timeout-minutes: 240
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates git maven openjdk-17-jdk-headless
+      # Without git, the checkout is no repository. The scripts install everything else.
+      - run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
         # the part upgrade builds an earlier commit
         with: { fetch-depth: 0 }
-      - if: matrix.part == 'newest-jdk'
-        uses: actions/setup-java@v4
-        with: { distribution: temurin, java-version: 25 }
-      # installs MySQL 8 and the Kubernetes API server from conda-forge
+      - run: integration-tests/install-servers.sh build
+      # installs MySQL 8, the newest JDK and the Kubernetes API server from conda-forge
       - uses: mamba-org/setup-micromamba@v2
         with: { init-shell: none }
-      - run: git config --global --add safe.directory "$PWD" && .ci/nightly ${{ matrix.part }}
+      - run: .ci/nightly ${{ matrix.part }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with: { name: "nightly-${{ matrix.part }}", path: target/nightly }

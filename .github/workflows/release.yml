@@ -1,3 +1,4 @@
+# docs/how-to/release.md explains the variables and secrets.
 name: Release
 on:
   push: { tags: ["v*"] }
@@ -5,13 +6,27 @@ permissions: { contents: write }
 jobs:
   release:
     runs-on: ubuntu-24.04
-    container: { image: "debian:12", options: --privileged }
-    timeout-minutes: 30
+    container: { image: "debian:12", options: --privileged --init }
+    timeout-minutes: 90
     steps:
-      - run: apt-get update && apt-get install -y --no-install-recommends binutils ca-certificates curl gh git iproute2 maven openjdk-17-jdk-headless
-      - uses: actions/checkout@v4
+      # Without git, the checkout is no repository. The scripts install everything else.
       - run: |
-          git config --global --add safe.directory "$PWD"
-          integration-tests/with-docker.sh deploy/release.sh "${GITHUB_REF_NAME#v}"
-      - run: gh release create "$GITHUB_REF_NAME" --draft --notes-file CHANGELOG.md target/release/*
-        env: { GH_TOKEN: "${{ github.token }}" }
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with: { persist-credentials: false }
+      - name: Build and sign
+        run: .ci/release "$GITHUB_REF_NAME"
+        env:
+          RELEASE_MAINTAINER: ${{ vars.RELEASE_MAINTAINER }}
+          RELEASE_SIGNING_KEY: ${{ secrets.RELEASE_SIGNING_KEY }}
+      - name: Test
+        run: integration-tests/with-docker.sh integration-tests/release-tests.sh target/release
+      - name: Upload
+        run: .ci/upload "$GITHUB_REF_NAME"
+        env:
+          RELEASE_IMAGE: ${{ vars.RELEASE_IMAGE }}
+          RELEASE_REGISTRY_USER: ${{ vars.RELEASE_REGISTRY_USER }}
+          RELEASE_REGISTRY_PASSWORD: ${{ secrets.RELEASE_REGISTRY_PASSWORD }}
+          GH_TOKEN: ${{ github.token }}

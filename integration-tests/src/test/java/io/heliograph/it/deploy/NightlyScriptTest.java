@@ -92,6 +92,7 @@ class NightlyScriptTest {
         fake("install-servers.sh", "exit 1");
 
         assertThat(summary(nightly("containers"))).startsWith("FAILED containers");
+        assertThat(summary(nightly("newest-jdk"))).startsWith("FAILED newest-jdk");
     }
 
     @Test

@@ -177,7 +177,7 @@ class CandidateScenarioTest extends Scenario {
     void when_a_replica_of_a_stable_cluster_gets_an_errant_transaction_then_it_has_a_condition(String version) {
         start(Setup.semiSync(version, 3));
         sim.applications.isIdle = true;
-        sim.run(120_000);
+        sim.run(65_000);
 
         last.writeAsAdmin(transaction -> {});
 

@@ -577,9 +577,9 @@ class FailoverScenarioTest extends Scenario {
     @Test
     void when_a_pause_expires_then_the_failover_begins_at_once() {
         start(Setup.asynchronous(MARIADB, 3));
-        sim.operator.pause(null, 100_000);
+        sim.operator.pause(null, 70_000); // longer than the nodes keep the positions of a live master
         db1.kill();
-        sim.expectAlways("nothing starts", 99_900, () -> sim.cluster().reparentOrNull() == null);
+        sim.expectAlways("nothing starts", 69_900, () -> sim.cluster().reparentOrNull() == null);
         assertThat(blocker().kind()).isEqualTo(Blocker.Kind.PAUSED);
 
         sim.expect("a failover begins", 1_000, () -> sim.cluster().isReparenting());

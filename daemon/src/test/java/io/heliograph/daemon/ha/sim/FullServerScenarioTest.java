@@ -91,10 +91,10 @@ class FullServerScenarioTest extends Scenario {
         sim.operator.pause(null, HOUR);
         db1.connectionLimit.use(MAX);
 
-        // at each distance from the replica's next probe
+        // at each distance from the replica's next probe, and each time after the cluster has become stable again
         for (int i = 0; i < 8; i++) {
             db2.reconnect();
-            sim.expectAlways("commits need an ACK", 61_000, db1::waitsForAcks);
+            sim.expectAlways("commits need an ACK", 46_000, db1::waitsForAcks);
         }
         expectMaster(db1);
     }

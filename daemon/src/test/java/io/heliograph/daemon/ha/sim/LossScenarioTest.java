@@ -266,8 +266,7 @@ class LossScenarioTest extends Scenario {
             case "maintenance" -> sim.operator.pause(last, 20_000);
             default -> heliograph("abort orders");
         }
-        resumeByHand(db2);
-        sim.run(20_000); // until the maintenance has ended, because it hides conditions
+        resumeByHand(db2); // outlasts the maintenance, which would hide conditions
 
         expectLastToBeSuspectOnItsReturn();
     }

@@ -165,9 +165,9 @@ class MaintenanceScenarioTest extends Scenario {
     @Test
     void when_the_master_dies_in_maintenance_then_it_is_replaced_when_that_expires() {
         start(Setup.asynchronous(MARIADB, 3));
-        sim.operator.pause(db1, 60_000);
+        sim.operator.pause(db1, 45_000);
         db1.kill();
-        sim.expectAlways("nothing starts", 59_900, () -> sim.cluster().reparentOrNull() == null);
+        sim.expectAlways("nothing starts", 44_900, () -> sim.cluster().reparentOrNull() == null);
         assertThat(blocker().kind()).isEqualTo(Blocker.Kind.MAINTENANCE);
 
         sim.expect("a failover begins", 1_000, () -> sim.cluster().isReparenting());

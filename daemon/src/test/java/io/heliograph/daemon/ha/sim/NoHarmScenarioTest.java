@@ -102,7 +102,7 @@ class NoHarmScenarioTest extends Scenario {
         };
 
         stall(sim.nodes.get(1), 1);
-        sim.run(60_000);
+        sim.run(35_000); // until the node has forgotten that stall
         assertThat(reports).isEmpty();
         stall(sim.nodes.get(1), 10);
         assertThat(reports).containsExactly(true);
@@ -123,7 +123,7 @@ class NoHarmScenarioTest extends Scenario {
 
     /** Returns the second master. */
     private SimServer useUpTheLimit(Setup setup) {
-        setup.limit = new FailoverLimit(1, 120_000);
+        setup.limit = new FailoverLimit(1, 90_000);
         startWithBlanking(setup.timing(1_400, 0).hook(Hook.FENCE, SimHooks.Behaviour.SUCCEEDS));
         db1.kill();
         expectFailover();
@@ -147,7 +147,7 @@ class NoHarmScenarioTest extends Scenario {
         if (isReleased) {
             runShownCommand();
         }
-        sim.expect("it is replaced", isReleased ? 5_000 : 90_000, () -> sim.master() != second);
+        sim.expect("it is replaced", isReleased ? 5_000 : 60_000, () -> sim.master() != second);
     }
 
     @Test
@@ -170,7 +170,7 @@ class NoHarmScenarioTest extends Scenario {
         second.kill();
 
         sim.expectAlways("it is not replaced", 60_000, () -> sim.master() == second);
-        sim.expect("it is replaced", 60_000, () -> sim.master() != second);
+        sim.expect("it is replaced", 30_000, () -> sim.master() != second);
     }
 
     @Test

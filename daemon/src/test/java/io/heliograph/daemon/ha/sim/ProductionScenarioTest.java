@@ -381,7 +381,7 @@ class ProductionScenarioTest extends Scenario {
         Setup setup = Setup.semiSync(version, 3);
         setup.replicaInterval = Duration.ofSeconds(8);
         startWithDb2AsMaster(setup);
-        sim.run(60_000);
+        sim.run(44_000); // until the cluster is stable
 
         last.transferEndsAt = sim.now() + 20_000;
 

@@ -581,7 +581,7 @@ class RebuildScenarioTest extends Scenario {
         db1.writeAsAdmin(transaction -> {});
         heal.run();
 
-        sim.expectAlways("no rebuild", 30_000, () -> rebuildOf(db1) == null);
+        sim.expectAlways("no rebuild", 20_000, () -> rebuildOf(db1) == null);
         assertThat(awaitText(Condition.ERRANT_TRANSACTIONS, 20_000)).contains("not rebuilt automatically");
     }
 
@@ -592,14 +592,14 @@ class RebuildScenarioTest extends Scenario {
         Runnable heal = failOverWithUnacknowledgedCommits();
         if (hold.equals("no donor")) {
             last.kill();
-            sim.after(21_000, () -> last.restart(true));
+            sim.after(13_000, () -> last.restart(true));
         } else {
-            sim.operator.pause(hold.equals("pause") ? null : db1, 21_000);
+            sim.operator.pause(hold.equals("pause") ? null : db1, 13_000);
         }
 
         heal.run();
 
-        sim.expectAlways("no rebuild", 20_000, () -> rebuildOf(db1) == null);
+        sim.expectAlways("no rebuild", 12_000, () -> rebuildOf(db1) == null);
         expectHealth();
     }
 
@@ -612,7 +612,7 @@ class RebuildScenarioTest extends Scenario {
 
         sim.run(30_000);
         sim.log.elect(sim.nodes.get(1));
-        sim.run(30_000);
+        sim.run(15_000);
 
         assertThat(sim.erasures.count()).isEqualTo(2);
         assertThat(awaitText(Condition.REBUILD_STALLED, 20_000)).contains("the donor is lost");

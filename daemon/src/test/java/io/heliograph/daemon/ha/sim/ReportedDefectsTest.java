@@ -29,8 +29,7 @@ class ReportedDefectsTest extends Scenario {
         db2.setDiskFull(true);
         sim.run(25_000);
         assertThat(ready().candidate()).isEqualTo(last.address());
-        sim.run(50_000);
-        assertThat(sim.status().condition()).isEqualTo(Condition.REPLICA_LAGGING);
+        sim.expect("db2 lags", 50_000, () -> sim.status().condition() == Condition.REPLICA_LAGGING);
 
         db2.setDiskFull(false);
         sim.run(10_000);
@@ -398,8 +397,7 @@ class ReportedDefectsTest extends Scenario {
         assertThat(stateOf(db2).isDiverged()).isTrue();
 
         if (complication.startsWith("the holder is down")) {
-            db2.setApplierBlocked(false);
-            sim.run(10_000);
+            letDb2ApplyItsRelayLog();
             db2.kill();
             sim.run(3_000);
         }
@@ -498,8 +496,7 @@ class ReportedDefectsTest extends Scenario {
         assertThat(conditionOf(db3).remedy().command()).isEqualTo("heliograph rejoin orders db3:3306");
 
         heliograph("rejoin orders db3:3306");
-        sim.run(5_000);
-        assertThat(db3.replicatesFrom(db2)).isTrue();
+        sim.expect("db3 has rejoined", 5_000, () -> db3.replicatesFrom(db2));
     }
 
     /**
@@ -513,8 +510,15 @@ class ReportedDefectsTest extends Scenario {
         sim.run(3_000);
         heliograph("failover orders --candidate " + last.address() + " --force");
         expectMaster(last);
+        letDb2ApplyItsRelayLog();
+        expectCompletion();
+        awaitText(Condition.ERRANT_TRANSACTIONS, 10_000);
+    }
+
+    private void letDb2ApplyItsRelayLog() {
         db2.setApplierBlocked(false);
-        sim.run(30_000);
+        sim.expect("db2 has applied its relay log", 8_000, () -> !db2.hasRelayLog());
+        sim.run(2_000); // until every node has probed it
     }
 
     private ActiveCondition conditionOf(SimServer server) {

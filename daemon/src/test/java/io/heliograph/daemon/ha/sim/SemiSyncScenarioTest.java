@@ -59,7 +59,7 @@ class SemiSyncScenarioTest extends Scenario {
 
     private void turnLosslessFailoverOff(FailoverPolicy next) {
         sim.operator.configure(each -> each.withPolicy(next));
-        expectWarningOfSemiSync(true);
+        awaitText(Condition.UNMET_PREREQUISITE, 10_000);
     }
 
     private void expectWarningOfSemiSync(boolean isShown) {
@@ -78,6 +78,7 @@ class SemiSyncScenarioTest extends Scenario {
         expectCompletion();
         expectProtection(20_000);
         turnLosslessFailoverOff(staysAutomatic ? FailoverPolicy.asynchronous(5_000, List.of()) : FailoverPolicy.NONE);
+        expectWarningOfSemiSync(true);
 
         sim.operator.pause(null, 3_600_000);
         sim.operator.pause(last, 3_600_000);
@@ -116,6 +117,7 @@ class SemiSyncScenarioTest extends Scenario {
     void when_semi_sync_is_left_on_then_the_leader_leaves_the_servers_to_another_tool(String version) {
         start(Setup.semiSync(version, 3));
         turnLosslessFailoverOff(FailoverPolicy.NONE);
+        expectWarningOfSemiSync(true);
 
         db2.setWritable();
         last.setSendsAcks(false);
@@ -125,7 +127,7 @@ class SemiSyncScenarioTest extends Scenario {
         sim.expectAlways("the changes stay", 20_000, isUntouched);
 
         db2.freeze();
-        sim.expectAlways("no orphan is repointed", 40_000, () -> last.source() == db2 && db1.waitsForAcks());
+        sim.expectAlways("no orphan is repointed", 25_000, () -> last.source() == db2 && db1.waitsForAcks());
     }
 
     @ParameterizedTest
@@ -138,6 +140,7 @@ class SemiSyncScenarioTest extends Scenario {
         expectCompletion();
         expectProtection(20_000);
         turnLosslessFailoverOff(staysAutomatic ? FailoverPolicy.asynchronous(5_000, List.of()) : FailoverPolicy.NONE);
+        expectWarningOfSemiSync(true);
 
         sim.operator.restore(sim.log.backup());
         sim.run(10_000);

@@ -23,9 +23,10 @@ class SettingsScenarioTest extends Scenario {
 
     // ---- the failover delay
 
-    @ParameterizedTest
-    @ValueSource(longs = {MINUTE, 10 * MINUTE})
-    void when_the_master_stays_dead_for_the_delay_then_it_is_replaced_and_the_delay_is_not_counted_as_loss(long delay) {
+    /** The delay is as long as the nodes trust their list of disabled events. */
+    @Test
+    void when_the_master_stays_dead_for_the_delay_then_it_is_replaced_and_the_delay_is_not_counted_as_loss() {
+        long delay = 10 * MINUTE;
         start(Setup.asynchronous(MYSQL, 3).timing(delay, HOUR).events());
         db1.kill();
 
@@ -42,9 +43,10 @@ class SettingsScenarioTest extends Scenario {
     void when_the_master_restarts_within_the_delay_then_it_is_writable_at_once_and_the_next_delay_is_whole(
             boolean isLossless) {
         start(setup(isLossless).timing(MINUTE, HOUR));
-        for (int crash = 0; crash < 2; crash++) {
+        // together, the two outages exceed the delay
+        for (long downMillis : new long[] {45_000, 20_000}) {
             db1.kill();
-            expectNoPromotion(45_000);
+            expectNoPromotion(downMillis);
 
             db1.restart(true);
 
@@ -56,11 +58,11 @@ class SettingsScenarioTest extends Scenario {
 
     @Test
     void when_the_leader_changes_during_the_delay_then_the_next_one_does_not_count_it_again() {
-        start(Setup.semiSync(MARIADB, 3).timing(MINUTE, HOUR));
+        start(Setup.semiSync(MARIADB, 3).timing(30_000, HOUR));
         db1.kill();
-        expectNoPromotion(40_000);
-        sim.leader().kill();
         expectNoPromotion(20_000);
+        sim.leader().kill();
+        expectNoPromotion(10_000);
         expectFailover();
     }
 
@@ -69,8 +71,8 @@ class SettingsScenarioTest extends Scenario {
         start(Setup.asynchronous(MARIADB, 3).timing(20_000, HOUR));
         db1.kill();
         expectNoPromotion(10_000);
-        sim.operator.pause(null, 2 * MINUTE);
-        expectNoPromotion(2 * MINUTE - 1_000);
+        sim.operator.pause(null, 30_000);
+        expectNoPromotion(29_000);
         expectFailover();
     }
 
@@ -78,7 +80,7 @@ class SettingsScenarioTest extends Scenario {
     void when_the_operator_shortens_the_delay_of_a_dead_master_then_the_time_so_far_counts() {
         start(Setup.asynchronous(MARIADB, 3).timing(10 * MINUTE, HOUR));
         db1.kill();
-        expectNoPromotion(MINUTE);
+        expectNoPromotion(35_000);
         sim.operator.configure(
                 each -> each.withPolicy(each.policy().withTiming(new FailoverPolicy.Timing(30_000, 3_000, HOUR))));
         expectFailover();

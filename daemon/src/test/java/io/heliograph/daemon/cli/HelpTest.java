@@ -7,6 +7,7 @@ import io.heliograph.daemon.cli.terminal.Console;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import java.io.PrintWriter;
 import java.io.Writer;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -21,10 +22,13 @@ import picocli.CommandLine;
 class HelpTest {
 
     private static CommandLine root() {
+        return root(CommandRegistry.NAMES);
+    }
+
+    private static CommandLine root(List<String> commands) {
         PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
         return Main.commandLine(
-                new Console(nowhere, nowhere, new CliEnvironment(Map.of(), false, false, false)),
-                CommandRegistry.NAMES);
+                new Console(nowhere, nowhere, new CliEnvironment(Map.of(), false, false, false)), commands);
     }
 
     private static Stream<CommandLine> tree(CommandLine command) {
@@ -44,7 +48,9 @@ class HelpTest {
 
             assertThat(examples).as(name).isNotEmpty().allSatisfy(example -> {
                 assertThat(example).startsWith(name);
-                assertThat(root().parseArgs(arguments(example)).errors()).isEmpty();
+                String[] words = arguments(example);
+                assertThat(root(CommandRegistry.among(words)).parseArgs(words).errors())
+                        .isEmpty();
             });
             assertThat(Run.of(arguments(name + " --help")).out()).contains(examples);
         });

@@ -70,7 +70,7 @@ class ImportConfigTest {
     }
 
     @Test
-    void when_all_settings_are_present_then_the_converted_configuration_is_equivalent() throws Exception {
+    void when_all_settings_are_present_then_each_is_converted_or_listed_and_no_secret_is_printed() throws Exception {
         Run run = run(EVERYTHING, "--to", written().toString(), "--group", "shop");
         assertThat(run.err()).isEmpty();
         assertThat(run.exitCode()).isZero();
@@ -101,11 +101,10 @@ class ImportConfigTest {
                     .isEqualTo("rw-------");
         }
         Run.of("check-config", "--config", written().toString()).expectFailure(ExitCodes.USAGE, "set tls");
+        expectNotesWithoutSecrets(run);
     }
 
-    @Test
-    void when_settings_are_not_converted_then_each_key_is_listed_and_no_secret_is_printed() throws Exception {
-        Run run = run(EVERYTHING, "--to", written().toString());
+    private void expectNotesWithoutSecrets(Run run) throws IOException {
         assertThat(run.out())
                 .contains("dropped without a counterpart: ", "RaftDataDir")
                 .contains("topology: is missing", "raft.tls: is missing", "heliograph bootstrap")

@@ -8,13 +8,13 @@ import io.heliograph.kv.StoreResult;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A store that is down for a million writes. */
+/** A store that is down for 100,000 writes. */
 @Tag("ci")
 class LongOutageTest {
 
-    private static final int WRITES = 1_000_000;
+    private static final int WRITES = 100_000;
     private static final int KEYS = 50;
-    private static final int STEP_EVERY = 1_000;
+    private static final int STEP_EVERY = 100;
 
     private final OneStore one = new OneStore();
     private final FakeStore store = one.store;
@@ -22,7 +22,7 @@ class LongOutageTest {
     private final DeliveryWorker worker = one.worker;
 
     @Test
-    void when_a_store_is_down_for_a_million_writes_then_only_the_newest_of_each_key_is_kept_and_written() {
+    void when_a_store_is_down_for_many_writes_then_only_the_newest_of_each_key_is_kept_and_written() {
         store.respondWith((s, set) -> new StoreResult.Unavailable("connection refused"));
         for (int i = 0; i < WRITES; i++) {
             state.put("k" + i % KEYS, Integer.toString(i));

@@ -19,6 +19,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 import org.yaml.snakeyaml.Yaml;
 
 /** The document {@code openapi.yaml}. {@link Client} checks every response under {@code /v1} against it. */
@@ -29,10 +30,11 @@ public final class OpenApi {
      */
     public record Operation(String method, String template, JsonNode definition) {
 
-        /** Only a key can contain slashes. */
         boolean matches(String requestMethod, String path) {
             return method.equals(requestMethod)
-                    && path.matches(template.replace("{key}", ".+").replaceAll("\\{\\w+}", "[^/]+"));
+                    && PATHS.computeIfAbsent(template, OpenApi::pathPattern)
+                            .matcher(path)
+                            .matches();
         }
 
         @Override
@@ -45,6 +47,7 @@ public final class OpenApi {
     public static final List<Operation> OPERATIONS = operations();
 
     private static final Map<JsonNode, JsonSchema> SCHEMAS = new ConcurrentHashMap<>();
+    private static final Map<String, Pattern> PATHS = new ConcurrentHashMap<>();
 
     private OpenApi() {}
 
@@ -65,6 +68,11 @@ public final class OpenApi {
                     }
                 }));
         return List.copyOf(operations);
+    }
+
+    /** Only a key can contain slashes. */
+    private static Pattern pathPattern(String template) {
+        return Pattern.compile(template.replace("{key}", ".+").replaceAll("\\{\\w+}", "[^/]+"));
     }
 
     /**
@@ -94,10 +102,17 @@ public final class OpenApi {
         if (type.endsWith("json")) {
             JsonSchema schema =
                     SCHEMAS.computeIfAbsent(response.path("content").path(type).path("schema"), OpenApi::compile);
-            assertThat(schema.validate(reply.json())).as(description).isEmpty();
+            JsonNode body = reply.json();
+            // a schema that resolves its references on demand is not thread-safe
+            synchronized (schema) {
+                assertThat(schema.validate(body)).as(description).isEmpty();
+            }
         }
     }
 
+    /**
+     * References are resolved on demand. Preloading would compile a component again for every path that leads to it.
+     */
     private static JsonSchema compile(JsonNode schema) {
         ObjectNode withReferences = schema.deepCopy();
         withReferences.set("components", DOCUMENT.path("components"));
@@ -106,6 +121,7 @@ public final class OpenApi {
                         withReferences,
                         SchemaValidatorsConfig.builder()
                                 .formatAssertionsEnabled(true)
+                                .preloadJsonSchema(false)
                                 .build());
     }
 }

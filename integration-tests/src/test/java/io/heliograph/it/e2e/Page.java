@@ -87,17 +87,17 @@ record Page(Browser browser) implements AutoCloseable {
 
     /**
      * Requires that the current view has no axe-core violations, in light and in dark mode, and does not scroll
-     * sideways on a phone. Saves screenshots in {@code target/page}.
+     * sideways on a phone. With {@code -Dheliograph.screenshots=true}, saves screenshots in {@code target/page}.
      */
     void inspect(String name) {
         browser.setColorScheme("light");
         assertAccessible(name);
-        savePicture(name + "-light", DESKTOP_WIDTH);
+        showAtWidth(name + "-light", DESKTOP_WIDTH);
         browser.setColorScheme("dark");
         assertAccessible(name + " in dark mode");
-        savePicture(name + "-dark", DESKTOP_WIDTH);
+        showAtWidth(name + "-dark", DESKTOP_WIDTH);
         browser.setColorScheme("light");
-        savePicture(name + "-phone", PHONE_WIDTH);
+        showAtWidth(name + "-phone", PHONE_WIDTH);
         assertThat(browser.run("return document.documentElement.scrollWidth").asInt())
                 .as("width of " + name + " on a phone")
                 .isLessThanOrEqualTo(PHONE_WIDTH);
@@ -122,10 +122,13 @@ record Page(Browser browser) implements AutoCloseable {
                 .isEmpty();
     }
 
-    private void savePicture(String name, int width) {
+    private void showAtWidth(String name, int width) {
         browser.resize(width, HEIGHT);
         int height = browser.run("return document.documentElement.scrollHeight").asInt();
         browser.resize(width, Math.min(height, 2 * HEIGHT));
+        if (!Boolean.getBoolean("heliograph.screenshots")) {
+            return;
+        }
         try {
             Files.write(
                     Files.createDirectories(Path.of("target", "page")).resolve(name + ".png"), browser.screenshot());

@@ -91,16 +91,16 @@ class ZooKeeperStoreIT extends ServerStoreContract {
 
     @Test
     void when_the_names_below_one_node_exceed_a_mebibyte_then_they_can_be_read() throws Exception {
-        String name = "n".repeat(110);
+        String name = "n".repeat(470);
         List<WriteSet> sets = new ArrayList<>();
-        for (int i = 0; i < 10_000; i++) {
+        for (int i = 0; i < 2_500; i++) {
             sets.add(WriteSets.single(tree() + "/" + name + i, "1", 3));
         }
         for (int from = 0; from < sets.size(); from += 500) {
             assertThat(store().deliver(sets.subList(from, from + 500))).containsOnly(DELIVERED);
         }
 
-        assertThat(store().read(tree())).hasSize(10_000);
+        assertThat(store().read(tree())).hasSameSizeAs(sets);
         assertThat(store().highestFence().value()).isGreaterThanOrEqualTo(3);
     }
 

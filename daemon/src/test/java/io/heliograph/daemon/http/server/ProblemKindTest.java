@@ -26,8 +26,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -57,20 +55,16 @@ class ProblemKindTest {
 
     private TestNode node;
 
-    @BeforeEach
-    void start() throws Exception {
-        node = TestNode.alone();
-    }
-
-    @AfterEach
-    void stop() {
-        node.close();
-    }
-
     @ParameterizedTest
     @EnumSource
     void when_a_problem_occurs_then_the_response_has_its_kind_and_the_next_step(ProblemKind kind) throws Exception {
-        Response response = trigger(kind);
+        Response response;
+        node = TestNode.alone();
+        try {
+            response = trigger(kind);
+        } finally {
+            node.close();
+        }
         assertThat(response.status()).as(response.body()).isEqualTo(statusOf(kind));
         assertThat(response.type()).isEqualTo("application/problem+json");
         JsonNode body = new ObjectMapper().readTree(response.body());

@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import io.heliograph.daemon.http.OpenApi;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.json.JsonField;
@@ -19,6 +16,8 @@ import java.lang.reflect.AnnotatedParameterizedType;
 import java.lang.reflect.AnnotatedType;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
+import java.net.URI;
+import java.net.URISyntaxException;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -33,6 +32,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
  * Compares the records of requests and responses with {@code openapi.yaml}. It begins at each record with a
@@ -72,12 +72,14 @@ class RecordSchemasTest {
     private final Set<String> mismatches = new TreeSet<>();
 
     @Test
-    void when_records_are_compared_with_the_document_then_they_agree_and_none_is_left_out() {
-        List<Class<?>> records = new ClassFileImporter()
-                .withImportOption(new ImportOption.DoNotIncludeTests()).importPackages("io.heliograph.daemon").stream()
-                        .filter(JavaClass::isRecord)
-                        .<Class<?>>map(JavaClass::reflect)
-                        .toList();
+    void when_records_are_compared_with_the_document_then_they_agree_and_none_is_left_out() throws URISyntaxException {
+        URI mainClasses = RequestSchema.class
+                .getProtectionDomain()
+                .getCodeSource()
+                .getLocation()
+                .toURI();
+        List<Class<?>> records = ReflectionSupport.findAllClassesInClasspathRoot(
+                mainClasses, Class::isRecord, name -> name.startsWith("io.heliograph.daemon."));
         records.forEach(this::compareAnnotated);
         found.forEach((use, all) -> {
             expect(all.records + ": fields", all.fields, fieldsOf(use.schema));

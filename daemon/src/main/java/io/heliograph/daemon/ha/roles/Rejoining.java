@@ -7,6 +7,7 @@ import io.heliograph.command.ServerState;
 import io.heliograph.command.ServerState.Replacement;
 import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Now;
@@ -88,17 +89,25 @@ public final class Rejoining {
         }
         boolean isOver = !next.of(server).startsReceiver()
                 && !next.of(server).startsApplier()
-                && awaitRejoin(server).isEmpty();
+                && awaitRejoin(server).isEmpty()
+                && !(isRefusedByMaster(server) && round.needsPurged(server, master));
         return isOver ? next.with(server, its -> its.withRejoin(false).with(Replacement.NONE)) : next;
     }
 
     RoleState withNeedsPurged(RoleState next, HostPort server) {
-        if (!next.of(server).mustRejoin() || round.isAttached(server)) {
+        if (!next.of(server).mustRejoin() || (round.isAttached(server) && !isRefusedByMaster(server))) {
             return next.with(server, its -> its.withNeedsPurged(false));
         }
         return memory.purged().of(master, round.at(master)).isEmpty()
                 ? next
                 : next.with(server, its -> its.withNeedsPurged(round.needsPurged(server, master)));
+    }
+
+    /** Whether a replica has the master as its source, but an error has ended its receiver. */
+    private boolean isRefusedByMaster(HostPort server) {
+        ProbeResult replica = round.at(server);
+        return master.equals(replica.source())
+                && replica.server().sources().stream().anyMatch(ServerStatus.Source::hasEndedWithError);
     }
 
     /** Records which threads are to run after a server has been repointed: those that the operator has not stopped. */
@@ -210,6 +219,11 @@ public final class Rejoining {
     /** Returns an empty list once an attached server needs no more attention. */
     private List<Action> awaitRejoin(HostPort server) {
         ProbeResult replica = round.at(server);
+        if (isRefusedByMaster(server)
+                && !round.needsPurged(server, master)
+                && !memory.purged().isFresh(master, round.at(master), now.monotonic())) {
+            return List.of(readPurged(master));
+        }
         Duration waited = memory.rejoinTime(server, now.monotonic());
         if (waited.compareTo(RoleRound.REJOIN_TIMEOUT) < 0
                 && Replicas.isReceiverStarted(replica)

@@ -329,6 +329,31 @@ class RolesScenarioTest extends Scenario {
         sim.expect("db2 is published", 10_000, () -> sim.master() == db2);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_replica_misses_a_switchover_and_the_way_back_then_the_status_says_that_its_master_has_purged_too_much(
+            String version) {
+        start(Setup.semiSync(version, 4).rebuild());
+        last.kill();
+        sim.run(4_000);
+        for (SimServer next : List.of(db2, db1)) {
+            heliograph("switchover orders --ignore dead-replica --candidate " + next.address());
+            expectMaster(next);
+            expectCompletion();
+        }
+        db1.purgeBinaryLogs();
+        sim.run(11_000);
+
+        last.restart(true);
+
+        assertThat(awaitText(Condition.PURGED_TRANSACTIONS, 15_000))
+                .contains("heliograph rebuild orders " + last.address());
+        heliograph("rebuild orders " + last.address());
+        sim.expect("the cluster is healthy", 30_000, () -> sim.status()
+                .conditions()
+                .isEmpty());
+    }
+
     @Test
     void when_a_new_leader_cannot_read_the_purged_transactions_then_a_replica_that_needs_them_still_waits() {
         failOver(Setup.semiSync(MARIADB, 3));

@@ -284,7 +284,20 @@ final class SimOperator {
     }
 
     private boolean runSafeCommand(Remedy remedy) {
-        return changesSomething(remedy.command()) && run(remedy.command(), () -> sim.promises.beforeSafeStep(remedy));
+        return changesSomething(remedy.command())
+                && !hasFailedToSave(remedy.command())
+                && run(remedy.command(), () -> sim.promises.beforeSafeStep(remedy));
+    }
+
+    /** Whether this is a rebuild whose last run has told the operator that the errant transactions cannot be saved. */
+    private boolean hasFailedToSave(String command) {
+        Rebuild last = command.startsWith("heliograph rebuild ")
+                ? sim.cluster()
+                        .roles()
+                        .of(HostPort.parse(command.split(" ")[3]))
+                        .rebuild()
+                : null;
+        return last != null && last.lastStep().text().endsWith(DISCARD);
     }
 
     /** If the command is refused, does what the refusal says. */
@@ -612,8 +625,7 @@ final class SimOperator {
     private boolean startRebuild(SimServer server) {
 
         String command = "heliograph rebuild " + ALIAS + " " + server.address();
-        Rebuild last = sim.cluster().roles().of(server.address()).rebuild();
-        return run(last != null && last.lastStep().text().endsWith(DISCARD) ? command + DISCARD : command)
+        return run(hasFailedToSave(command) ? command + DISCARD : command)
                 || (refusal.stream().anyMatch(blocker -> blocker.message().endsWith(DISCARD))
                         && run(command + DISCARD));
     }

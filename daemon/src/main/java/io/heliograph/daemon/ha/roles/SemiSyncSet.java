@@ -165,13 +165,19 @@ public final class SemiSyncSet {
         return isSpare ? Acks.OFF : Acks.ON;
     }
 
-    /** Whether no commit has to wait while this replica's receiver restarts. */
+    /**
+     * Whether no commit has to wait while this replica's receiver restarts. The lag of the other replicas counts only
+     * until the log has announced the restart. Otherwise, a lag near the limit would withdraw each announcement in the
+     * next round.
+     */
     boolean canSpare(RoleState current, HostPort server) {
+        boolean isAnnounced = state.of(server).startsReceiver();
         return !source.isSemiSyncMaster()
                 || acknowledging().noneMatch(server::equals)
                 || isEnough(acknowledging()
-                        .filter(other ->
-                                !other.equals(server) && !current.of(other).startsReceiver() && keepsUp(other)));
+                        .filter(other -> !other.equals(server)
+                                && !current.of(other).startsReceiver()
+                                && (isAnnounced || keepsUp(other))));
     }
 
     // ---- leaving

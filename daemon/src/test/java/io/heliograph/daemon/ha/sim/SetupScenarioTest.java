@@ -162,6 +162,22 @@ class SetupScenarioTest extends Scenario {
         assertThat(last.isAcknowledging()).isFalse();
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {900, 1_050})
+    void when_the_other_replica_barely_keeps_up_then_a_restart_that_the_log_has_announced_takes_place(long lagMillis) {
+        start(Setup.semiSync(MARIADB, 3).defaults());
+        db2.setReceiveLag(lagMillis);
+        sim.distanceMillis[db1.index()] = 40;
+        sim.distanceMillis[last.index()] = 40;
+        sim.run(2_000);
+
+        last.setNetTimeout(60);
+
+        sim.expect("the restart is announced", 15_000, () -> stateOf(last).startsReceiver());
+        sim.expect("the announcement ends", 2_000, () -> !stateOf(last).startsReceiver());
+        assertThat(last.netTimeoutSeconds()).isLessThan(60);
+    }
+
     @Test
     void when_a_delayed_mariadb_replica_has_long_timeouts_then_the_command_is_refused() {
         startWithDefaults(Setup.semiSync(MARIADB, 4).noPromote(4));

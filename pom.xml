@@ -535,7 +535,7 @@
             <tempDir>surefire-${tests.lane}</tempDir>
             <!-- The longest classes are late in the alphabet. Started last, they would leave the other forks idle. -->
             <runOrder>reversealphabetical</runOrder>
-            <argLine>-Xmx768m -XX:+UseSerialGC -XX:TieredStopAtLevel=${tests.compiler} ${tests.limits}</argLine>
+            <argLine>-Xms384m -Xmx768m -XX:+UseSerialGC -XX:TieredStopAtLevel=${tests.compiler} -Dsun.net.httpserver.nodelay=true ${tests.limits}</argLine>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
           <dependencies>

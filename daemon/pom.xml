@@ -218,10 +218,12 @@
                 </path>
                 <java classname="${main}" classpathref="packaged" fork="true" failonerror="true"
                       output="${share}/bash-completion/completions/heliograph" logError="true">
+                  <jvmarg line="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"/>
                   <arg value="completion"/>
                   <arg value="bash"/>
                 </java>
                 <java sourcefile="src/build/DistributedLibrary.java" classpathref="packaged" fork="true" failonerror="true">
+                  <jvmarg line="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"/>
                   <arg file="${project.build.directory}/lib"/>
                   <arg file="${info.picocli:picocli:jar}"/>
                   <arg file="${org.xerial:sqlite-jdbc:jar}"/>

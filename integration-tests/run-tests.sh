@@ -63,7 +63,7 @@ done
 [ "$lint$build" != yesno ] || usage_error "--lint excludes --no-build"
 
 # A tag names the suite of a test, and the earlier tier wins. Without such a tag, a unit test is in quick and an integration test in
-# interfaces, so every test is in a suite. A simulation is in two: quick runs a few of its histories, and its own suite many.
+# interfaces, so every test is in a suite. A random simulation is in two: quick runs a few of its histories, and its own suite many.
 suite="${suite:-quick}"
 unit_tags="$suite & !ci & (simulation | !quick)"
 integration_tags="$suite & !quick & !ci"
@@ -244,8 +244,9 @@ cores="$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)"
 cores=$((cores > 8 ? 8 : cores))
 half=$((cores < 2 ? 1 : cores / 2))
 
-# The optimizing compiler pays off only for many histories, and those need more time than other tests get.
+# The optimizing compiler pays off only for many histories or scenarios, and many histories need more time than other tests get.
 simulation_options=()
+[ "$suite" != ci ] || simulation_options=(-Dtests.compiler=4)
 [[ ! "$histories" =~ ^(many|[0-9]{3,})$ ]] || simulation_options=(-Dtests.compiler=4 -Dtests.timeout=120m)
 
 # Runs a step of the build, unless --no-build is given. $1: name; then goals and options.
@@ -258,13 +259,20 @@ build_step() {
 
 compile() {
   local profile=(-P '!lint')
-  [ "$lint" = no ] || profile=()
-  build_step compile ${profile[@]+"${profile[@]}"} -DskipTests test
+  if [ "$lint" = yes ]; then
+    # The compiler uses one core, so the format check runs beside it.
+    lane maven format -Denforcer.skip validate
+    profile=(-Dspotless.check.skip)
+  fi
+  build_step compile "${profile[@]}" -DskipTests test
+  await_lanes
+  [ "$maven_failed" = no ] || abort "the format check failed"
 }
 
 # Builds the distribution, which only integration tests need. Leaves the classes alone, so unit tests can run meanwhile.
 package() {
-  build_step package -P '!lint' -Denforcer.skip -Dmaven.resources.skip -Dprotobuf.skip -Dmaven.main.skip -Dmaven.test.skip verify
+  build_step package -P '!lint' -Denforcer.skip -Dmaven.resources.skip -Dprotobuf.skip -Dmaven.main.skip -Dmaven.test.skip \
+    -Dcyclonedx.skip verify
   # The build is reproducible, so its files have a fixed, old date. Other scripts would take them for stale, and build again.
   [ "$build" = no ] || touch -c "$root/daemon/target/heliograph/lib"
 }
@@ -315,9 +323,9 @@ command -v mvn >/dev/null 2>&1 || abort "the build did not start: mvn is not on 
 export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}"
 echo "suite $suite, seed ${seed:-0}; the logs of Maven, the daemons and the servers are in ${logs#"$PWD"/}"
 SECONDS=0
+maven_failed=no
 compile
 
-maven_failed=no
 trap 'stop_lanes; maven_failed=yes; repeat_commands >"$logs/repeat"; exit 130' INT TERM HUP
 if [ -n "$only" ]; then
   run_one_test

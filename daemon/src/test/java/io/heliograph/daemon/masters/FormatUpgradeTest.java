@@ -29,6 +29,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,6 +62,7 @@ class FormatUpgradeTest {
     }
 
     @Test
+    @Tag("ci")
     void when_nodes_are_upgraded_one_by_one_then_the_new_format_waits_for_the_last_and_an_old_version_stops()
             throws Exception {
         startGroup();

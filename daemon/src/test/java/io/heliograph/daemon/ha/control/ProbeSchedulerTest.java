@@ -205,6 +205,7 @@ class ProbeSchedulerTest {
     /** Otherwise, the first ones to be noticed keep the servers of other clusters from being probed at all. */
     @ParameterizedTest
     @CsvSource({"true, 2", "false, 1"})
+    @Tag("ci")
     void when_a_thousand_masters_die_at_once_then_each_is_probed_less_often_than_a_single_one(
             boolean isLeader, int probesOfReplica) {
         node.setLeader(isLeader);
@@ -266,6 +267,7 @@ class ProbeSchedulerTest {
 
     /** Decisions ignore stale probe results. */
     @Test
+    @Tag("ci")
     void when_hundreds_of_clusters_are_monitored_then_the_probes_of_one_with_a_condition_stay_fresh() {
         monitoring("stable", 300);
         node.restart();

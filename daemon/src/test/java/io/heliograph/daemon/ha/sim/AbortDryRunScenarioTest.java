@@ -8,11 +8,14 @@ import io.heliograph.daemon.ha.control.Query;
 import io.heliograph.daemon.ha.explain.DryRunText;
 import io.heliograph.daemon.ha.model.Forecast;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Compares the dry run of an abort with what the leader does after the abort. */
+@Tag("ci")
+@Tag("simulation")
 class AbortDryRunScenarioTest extends Scenario {
 
     private String dryRunThenAbort() {

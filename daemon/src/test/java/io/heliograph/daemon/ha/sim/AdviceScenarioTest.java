@@ -9,6 +9,7 @@ import io.heliograph.daemon.condition.Impact;
 import io.heliograph.daemon.ha.explain.Advice;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,6 +17,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * An operator who takes only safe steps gets the cluster back, and loses no write. {@link Promises} checks each step.
  */
+@Tag("ci")
+@Tag("simulation")
 class AdviceScenarioTest extends Scenario {
 
     private static final int MAX_STEPS = 5;

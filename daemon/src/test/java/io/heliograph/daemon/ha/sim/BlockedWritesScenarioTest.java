@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,6 +16,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A master responds, but commits nothing. Its cluster has been steady, so that it is probed only once a second. */
+@Tag("ci")
+@Tag("simulation")
 class BlockedWritesScenarioTest extends Scenario {
 
     private void startSteady(Setup setup) {

@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.model.Blocker;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Readiness, preflight checks and the running failover agree on who may be promoted. */
+@Tag("ci")
+@Tag("simulation")
 class CandidateScenarioTest extends Scenario {
 
     private void startWithTwins(Setup setup) {

@@ -6,11 +6,14 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a restarted master may resume. Each scenario begins after a failover, with {@code db1} still dead. */
+@Tag("ci")
+@Tag("simulation")
 class DurabilityScenarioTest extends Scenario {
     private List<SimServer> survivors;
 

@@ -9,12 +9,15 @@ import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Asynchronous clusters whose master is on the wrong side of a partition. The local node, {@code node0}, is in the data
  * centre of {@code db1}, and does not lead.
  */
+@Tag("ci")
+@Tag("simulation")
 class FencingScenarioTest extends Scenario {
 
     private static Setup cluster() {

@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.condition.Condition.Severity;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Applications use all connections of a server. */
+@Tag("ci")
+@Tag("simulation")
 class FullServerScenarioTest extends Scenario {
 
     private Severity severityOf(SimServer server) {

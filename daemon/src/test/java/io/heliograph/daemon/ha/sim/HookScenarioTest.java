@@ -19,12 +19,15 @@ import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The hooks in switchovers and failovers. {@link SimHooks} checks their order throughout. */
+@Tag("ci")
+@Tag("simulation")
 class HookScenarioTest extends Scenario {
 
     private static final String SWITCHOVER = "switchover orders --candidate db2:3306";

@@ -16,6 +16,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A new leader resumes a reparent, and the deposed one does no harm. */
+@Tag("ci")
+@Tag("simulation")
 class LeaderChangeScenarioTest extends Scenario {
 
     /** What happens to the leader. */
@@ -72,7 +74,6 @@ class LeaderChangeScenarioTest extends Scenario {
         return true;
     }
 
-    @Tag("ci")
     @ParameterizedTest
     @EnumSource
     void when_the_leader_changes_after_any_effect_of_a_switchover_then_it_completes(Fate fate) {
@@ -83,7 +84,6 @@ class LeaderChangeScenarioTest extends Scenario {
         assertThat(count).isGreaterThan(20);
     }
 
-    @Tag("ci")
     @ParameterizedTest
     @EnumSource
     void when_the_leader_changes_after_any_effect_of_a_failover_then_it_completes(Fate fate) {

@@ -10,12 +10,15 @@ import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.fsm.MasterChange;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What readiness, timeline and history say about a loss. {@link Losses} compares that with the real one throughout. */
+@Tag("ci")
+@Tag("simulation")
 class LossScenarioTest extends Scenario {
 
     private MeasuredLoss awaitMeasurement(int failover) {

@@ -7,11 +7,14 @@ import io.heliograph.command.Reparent;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Readiness;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Servers in maintenance, and the set of semi-sync replicas. */
+@Tag("ci")
+@Tag("simulation")
 class MaintenanceScenarioTest extends Scenario {
 
     private boolean isExcluded(SimServer server) {

@@ -12,12 +12,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Faults of the nodes and of their network do not harm a healthy cluster, and a common cause harms only a few. */
+@Tag("ci")
+@Tag("simulation")
 class NoHarmScenarioTest extends Scenario {
 
     private static final List<Integer> NODES = List.of(0, 1, 2);

@@ -13,9 +13,12 @@ import io.heliograph.daemon.ha.topology.DataLoss;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The {@link FailoverPlan} for the second failover of a cluster whose first master is still dead. */
+@Tag("ci")
+@Tag("simulation")
 class PlanScenarioTest extends Scenario {
 
     @BeforeEach

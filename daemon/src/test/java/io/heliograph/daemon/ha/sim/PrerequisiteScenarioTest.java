@@ -8,12 +8,15 @@ import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.model.Blocker;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a violated prerequisite rules out, and what it leaves alone. */
+@Tag("ci")
+@Tag("simulation")
 class PrerequisiteScenarioTest extends Scenario {
 
     private static final String ENABLE = "cluster configure orders --auto-failover";

@@ -6,11 +6,14 @@ import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Readiness;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Privileges and passwords that stop working after automatic failover was turned on. */
+@Tag("ci")
+@Tag("simulation")
 class PrivilegesScenarioTest extends Scenario {
 
     private static final long CHECK_MILLIS = 70_000;

@@ -185,6 +185,8 @@ class ProductionScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
+    @Tag("ci")
+    @Tag("simulation")
     void when_a_busy_master_is_far_from_its_candidate_then_the_switchover_completes(String version) {
         startWithDb2AsMaster(Setup.asynchronous(version, 3));
         sim.distanceMillis[db2.index()] = 35;
@@ -198,6 +200,8 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("simulation")
     void when_the_candidate_is_few_transactions_but_seconds_behind_then_the_master_is_never_demoted() {
         startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
         switchToDb3();
@@ -208,6 +212,8 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("simulation")
     void when_the_candidate_catches_up_in_time_then_its_lag_is_measured_again() {
         startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
         switchToDb3();
@@ -218,6 +224,8 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("simulation")
     void when_the_candidate_catches_up_just_before_the_timeout_then_the_master_is_never_demoted() {
         startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
         switchToDb3();
@@ -229,6 +237,8 @@ class ProductionScenarioTest extends Scenario {
 
     @ParameterizedTest
     @CsvSource({MARIADB + ",2000", MYSQL + ",2000", MYSQL + ",8000"})
+    @Tag("ci")
+    @Tag("simulation")
     void when_the_new_master_waits_for_its_replica_then_the_reported_outage_includes_that(String version, long delay) {
         startWithDb2AsMaster(Setup.semiSync(version, 3));
         interfereOnce(db2, "change source", Simulation.Interference.late(delay));
@@ -244,6 +254,8 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("simulation")
     void when_a_spare_replica_is_repointed_slowly_then_the_reported_outage_does_not_include_that() {
         startWithDb2AsMaster(Setup.semiSync(MYSQL, 4));
         interfereOnce(last, "stop replica", Simulation.Interference.late(3_000));
@@ -254,6 +266,8 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("simulation")
     void when_a_strict_master_gets_no_replica_then_the_outage_is_a_lower_bound() {
         startWithDb2AsMaster(Setup.semiSync(MYSQL, 3).strict());
         switchToDb3();
@@ -265,6 +279,8 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("simulation")
     void when_a_master_with_hanging_commits_is_replaced_then_the_outage_is_a_lower_bound() {
         startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
         db2.setDiskFull(true);
@@ -278,6 +294,8 @@ class ProductionScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
+    @Tag("ci")
+    @Tag("simulation")
     void when_a_large_transaction_is_in_transit_then_any_leader_keeps_the_protection_and_raises_no_alarm(
             String version) {
         startWithDb2AsMaster(Setup.semiSync(version, 3));
@@ -295,6 +313,8 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("simulation")
     void when_the_replica_hangs_during_a_large_transaction_then_the_master_commits_alone() {
         startWithDb2AsMaster(Setup.semiSync(MYSQL, 3));
         last.transferEndsAt = sim.now() + HOUR;
@@ -305,6 +325,8 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("simulation")
     void when_a_transfer_never_ends_then_the_master_commits_alone() {
         startWithDb2AsMaster(Setup.semiSync(MARIADB, 3));
         last.transferEndsAt = sim.now() + HOUR;
@@ -314,6 +336,8 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("simulation")
     void when_the_fence_of_a_manual_failover_hangs_then_the_status_offers_to_force_it() {
         startWithDb2AsMaster(Setup.asynchronous(MARIADB, 3));
         db2.setDiskFull(true);
@@ -327,6 +351,8 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("simulation")
     void when_the_new_master_needs_no_ack_then_the_outage_ends_with_its_promotion() {
         startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
         interfereOnce(db2, "change source", Simulation.Interference.late(3_000));
@@ -338,6 +364,8 @@ class ProductionScenarioTest extends Scenario {
 
     /** MySQL responds with an error while it shuts down. */
     @Test
+    @Tag("ci")
+    @Tag("simulation")
     void when_a_probe_of_a_replica_gets_an_error_then_that_is_a_condition_only_outside_its_maintenance() {
         startWithDb2AsMaster(Setup.semiSync(MYSQL, 4));
         sim.operator.pause(last, 20_000);
@@ -350,6 +378,8 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("simulation")
     void when_the_old_master_refuses_only_the_admin_login_then_the_timeline_does_not_say_that_it_stopped_responding() {
         startWithDb2AsMaster(Setup.asynchronous(MYSQL, 3));
         sim.operator.pause(null, HOUR);
@@ -365,6 +395,8 @@ class ProductionScenarioTest extends Scenario {
     }
 
     @Test
+    @Tag("ci")
+    @Tag("simulation")
     void when_the_disk_fills_up_during_a_large_transaction_then_the_blocked_writes_are_shown() {
         startWithDb2AsMaster(Setup.semiSync(MYSQL, 3));
         last.transferEndsAt = sim.now() + HOUR;
@@ -377,6 +409,8 @@ class ProductionScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, MYSQL})
+    @Tag("ci")
+    @Tag("simulation")
     void when_replicas_are_probed_rarely_then_no_node_takes_a_large_transaction_for_blocked_writes(String version) {
         Setup setup = Setup.semiSync(version, 3);
         setup.replicaInterval = Duration.ofSeconds(8);

@@ -13,12 +13,15 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import java.util.List;
 import java.util.Objects;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Rebuilds with the clone plugin on MySQL, and with the hook on MariaDB. {@link Erasures} checks S7 throughout. */
+@Tag("ci")
+@Tag("simulation")
 class RebuildScenarioTest extends Scenario {
 
     private static Setup three(String version) {

@@ -7,11 +7,14 @@ import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The receiver of the last server makes ten attempts to connect, one a second. */
+@Tag("ci")
+@Tag("simulation")
 class ReceiverScenarioTest extends Scenario {
 
     private final List<Long> restarts = new ArrayList<>();

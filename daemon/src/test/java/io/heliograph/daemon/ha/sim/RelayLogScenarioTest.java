@@ -7,6 +7,7 @@ import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.model.Blocker;
 import java.util.List;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,6 +16,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Acknowledged writes that are only in relay logs. Each scenario begins after a failover, with {@code db1} still dead.
  */
+@Tag("ci")
+@Tag("simulation")
 class RelayLogScenarioTest extends Scenario {
     private SimServer db3;
 

@@ -10,6 +10,7 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.fsm.ReplicatedState;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -17,6 +18,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Combinations of features that went wrong on real servers before the controller replaced the executor. */
+@Tag("ci")
+@Tag("simulation")
 class ReportedDefectsTest extends Scenario {
 
     // ---- a receiver that is connected, but receives nothing

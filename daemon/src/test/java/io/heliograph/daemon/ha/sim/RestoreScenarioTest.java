@@ -8,11 +8,14 @@ import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A group that was restored from a snapshot refills empty keys only with a master that the operator has confirmed. */
+@Tag("ci")
+@Tag("simulation")
 class RestoreScenarioTest extends Scenario {
 
     private boolean isBlank() {

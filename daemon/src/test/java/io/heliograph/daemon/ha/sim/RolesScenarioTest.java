@@ -11,12 +11,15 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Life after a failover, and what the leader leaves to the operator. */
+@Tag("ci")
+@Tag("simulation")
 class RolesScenarioTest extends Scenario {
 
     /** Ends with db2 as the master, and db1 dead. */

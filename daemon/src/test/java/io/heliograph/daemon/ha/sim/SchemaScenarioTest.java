@@ -11,11 +11,14 @@ import io.heliograph.daemon.db.Tables;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import java.util.List;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Servers whose GTID sets are equal, although their schemas or tables are not. */
+@Tag("ci")
+@Tag("simulation")
 class SchemaScenarioTest extends Scenario {
     private static final Tables.Engine MYISAM = new Tables.Engine("MyISAM", List.of("shop.rates"), 1);
     private static final Tables.Engine MEMORY = new Tables.Engine("MEMORY", List.of("shop.cache"), 1);

@@ -12,6 +12,7 @@ import io.heliograph.daemon.ha.model.Readiness;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -20,6 +21,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The semi-sync set, and what happens to commits while replicas come and go. */
+@Tag("ci")
+@Tag("simulation")
 class SemiSyncScenarioTest extends Scenario {
 
     private Protection protection() {

@@ -8,11 +8,14 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.model.Blocker;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The failover delay, the cooldown, and semi-sync with an ordinary timeout. */
+@Tag("ci")
+@Tag("simulation")
 class SettingsScenarioTest extends Scenario {
 
     private static final long MINUTE = 60_000;

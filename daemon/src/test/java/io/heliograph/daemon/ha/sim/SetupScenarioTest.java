@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -19,6 +20,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Enabling automatic failover on servers that have their default settings. The operator commits the policy, and the
  * leader does the rest.
  */
+@Tag("ci")
+@Tag("simulation")
 class SetupScenarioTest extends Scenario {
 
     private static final String ENABLE = "cluster configure orders --auto-failover";

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.daemon.condition.Condition;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -14,6 +15,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A master that hangs or is cut off: the replicas notice it from its heartbeats, and a stall below the stall timeout
  * changes nothing.
  */
+@Tag("ci")
+@Tag("simulation")
 class StallScenarioTest extends Scenario {
 
     /** With the default interval between two probes of a replica. */

@@ -6,9 +6,12 @@ import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The status hides no fault, and offers only commands that would be accepted. */
+@Tag("ci")
+@Tag("simulation")
 class StatusScenarioTest extends Scenario {
 
     private ActiveCondition conditionOf(SimServer server) {

@@ -8,12 +8,15 @@ import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the nodes show while the leader changes distant servers. */
+@Tag("ci")
+@Tag("simulation")
 class TransitionScenarioTest extends Scenario {
 
     private final Set<Condition> shown = EnumSet.noneOf(Condition.class);

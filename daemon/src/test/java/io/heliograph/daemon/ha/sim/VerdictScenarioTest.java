@@ -18,11 +18,14 @@ import io.heliograph.daemon.ha.roles.Roles;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The recorded verdict of each server. Most tests begin after a failover, with the old master dead. */
+@Tag("ci")
+@Tag("simulation")
 class VerdictScenarioTest extends Scenario {
 
     private void expectDiverged(SimServer server) {

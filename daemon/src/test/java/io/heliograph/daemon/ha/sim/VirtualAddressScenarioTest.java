@@ -2,10 +2,13 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Heliograph's own switchovers and failovers of a master that is published by a virtual address. */
+@Tag("ci")
+@Tag("simulation")
 class VirtualAddressScenarioTest extends Scenario {
 
     private void startWithVirtualAddress(String version, boolean isSemiSync) {

@@ -13,6 +13,7 @@ import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -106,6 +107,7 @@ class OverviewApiTest {
     }
 
     @Test
+    @Tag("ci")
     void when_there_are_ten_thousand_clusters_then_the_response_is_small_and_search_finds_a_replica() throws Exception {
         try (TestNode node = TestNode.alone()) {
             IntStream.range(0, 10_000).forEach(i -> node.state.setMaster("c" + i, "db" + i + ":1"));

@@ -16,6 +16,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Writes that wait for their delivery to three nodes. */
@@ -177,6 +178,7 @@ class WriteHandlerTest {
     }
 
     @Test
+    @Tag("ci")
     void when_the_limit_of_waits_is_reached_then_more_are_rejected_unwritten_and_a_stop_ends_all_waits()
             throws Exception {
         List<CompletableFuture<Reply>> replies = new ArrayList<>();

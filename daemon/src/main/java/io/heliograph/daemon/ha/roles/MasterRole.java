@@ -78,7 +78,12 @@ final class MasterRole {
         boolean mayBlock = status.isSemiSyncMaster()
                 && status.semiSyncTimeoutMillis() > SemiSyncReplicas.ORDINARY_TIMEOUT_MILLIS
                 && !semiSync.hasEnoughAcks();
-        if (reparent == null || !state.master().mustEnableEvents() || mayBlock || !round.mayChange(master)) {
+        boolean isBlocked = round.probes().get(master).server().blockedWrites() != null;
+        if (reparent == null
+                || !state.master().mustEnableEvents()
+                || mayBlock
+                || isBlocked
+                || !round.mayChange(master)) {
             return List.of();
         }
         Set<String> disabled = memory.disabledEvents();

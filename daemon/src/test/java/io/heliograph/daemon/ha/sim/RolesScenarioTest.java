@@ -358,6 +358,26 @@ class RolesScenarioTest extends Scenario {
     }
 
     @Test
+    void when_the_disk_of_a_new_master_is_full_then_its_scheduled_events_wait_and_the_old_master_rejoins() {
+        start(Setup.semiSync(MARIADB, 3).events());
+        db1.kill();
+        expectPhase(Reparent.Phase.REPOINTING);
+        sim.expect("the new master has a write", 5_000, liveness::isServed);
+        sim.master().setDiskFull(true);
+        sim.run(35_000); // a statement that was sent before the probes saw the full disk has timed out
+        assertThat(sim.cluster().roles().master().mustEnableEvents()).isTrue();
+
+        db1.restart(true);
+
+        sim.expect("db1 has rejoined", 20_000, () -> db1.source() == sim.master());
+        sim.master().setDiskFull(false);
+        sim.expect(
+                "the events are enabled",
+                15_000,
+                () -> !sim.cluster().roles().master().mustEnableEvents());
+    }
+
+    @Test
     void when_a_new_leader_cannot_read_the_purged_transactions_then_a_replica_that_needs_them_still_waits() {
         failOver(Setup.semiSync(MARIADB, 3));
         sim.run(15_000);

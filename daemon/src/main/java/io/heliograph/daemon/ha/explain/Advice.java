@@ -136,6 +136,13 @@ public final class Advice {
         return Remedy.of("Remove that cause, or abort the operation.", Commands.abort(alias));
     }
 
+    public static Remedy abortToKeepMaster(String alias) {
+        return Remedy.ofLastResort(
+                "Abort the operation. The status then says how to keep the master.",
+                Commands.abort(alias),
+                "No replica is promoted, and the master may stay read-only until you act.");
+    }
+
     public static Remedy rejoin(String alias, HostPort server) {
         return Remedy.of(
                 "Let " + server

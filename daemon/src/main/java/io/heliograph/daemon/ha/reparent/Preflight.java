@@ -241,6 +241,11 @@ public final class Preflight {
         }
     }
 
+    /** Whether the published master has responded. */
+    public boolean isMasterReachable() {
+        return view.isReachable(from);
+    }
+
     private boolean isMasterWritable() {
         return at(from).writable();
     }

@@ -58,7 +58,7 @@ public final class FailoverOffer {
         }
         Preflight checked = preflight.apply(request);
         if (!checked.blockers().isEmpty()) {
-            return withAlternative(condition, checked.blockers());
+            return withAlternative(condition, checked);
         }
         Loss loss = checked.loss().orElseThrow();
         // with any other impact, the master may only be locked or cut off, and is better repaired than replaced
@@ -82,22 +82,31 @@ public final class FailoverOffer {
         return Advice.costOfFailover(loss.isNone() ? GtidSet.NONE : loss.transactions(), isComplete);
     }
 
-    private ActiveCondition withAlternative(ActiveCondition condition, List<Blocker> blockers) {
+    private ActiveCondition withAlternative(ActiveCondition condition, Preflight refused) {
+        List<Blocker> blockers = refused.blockers();
         Blocker first = blockers.get(0);
-        Remedy withoutFailover = condition.kind() == Condition.MASTER_READ_ONLY
-                ? Advice.makeWritable(cluster.master().address(), false, false)
-                : Remedy.NONE;
+
         Remedy forced = Stream.concat(
                         blockers.stream().map(Blocker::remedy), Stream.of(Advice.forceFailover(cluster.alias(), null)))
                 .filter(this::isAccepted)
                 .findFirst()
-                .orElse(withoutFailover);
+                .orElseGet(() -> keepMaster(condition, refused));
         Remedy safe = condition.kind() == Condition.MASTER_READ_ONLY
                 ? first.remedy().or(condition.remedy())
                 : condition.remedy();
         return check(condition
                 .withFact(ConditionText.failoverRefused(first.message()))
                 .withRemedy(safe.withoutLastResort().or(forced)));
+    }
+
+    /** The last resort if no replica can be promoted, even by force. */
+    private Remedy keepMaster(ActiveCondition condition, Preflight refused) {
+        if (condition.kind() == Condition.MASTER_READ_ONLY) {
+            return Advice.makeWritable(cluster.master().address(), false, false);
+        }
+        return cluster.isDemoting() && refused.isMasterReachable()
+                ? Advice.abortToKeepMaster(cluster.alias())
+                : Remedy.NONE;
     }
 
     private boolean isAccepted(Remedy remedy) {

@@ -7,6 +7,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.condition.Impact;
 import io.heliograph.daemon.ha.explain.Advice;
+import io.heliograph.daemon.ha.model.Hook;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
@@ -317,5 +318,20 @@ class AdviceScenarioTest extends Scenario {
         Remedy expected = Advice.repairApplier(Simulation.ALIAS, last.address());
         sim.expectAlways("the advice is to correct the row", REACTION_MILLIS, () -> sim.status().conditions().stream()
                 .anyMatch(each -> each.remedy().equals(expected)));
+    }
+
+    @Test
+    void when_a_hook_holds_a_failover_that_has_no_candidate_then_the_last_resort_is_to_abort_it() {
+        start(Setup.asynchronous(MARIADB, 2).hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.HANGS));
+        db1.kill();
+        sim.expect("the hook runs", REACTION_MILLIS, () -> !sim.hooks.running().isEmpty());
+        db2.powerOff();
+        db1.setTruncatesAtRecovery(true);
+        db1.restart(true);
+
+        sim.run(SimHooks.TIMEOUT_MILLIS + 5_000);
+
+        assertThat(lastResort()).isEqualTo("heliograph abort orders");
+        liveness.checkRecovery(() -> {});
     }
 }

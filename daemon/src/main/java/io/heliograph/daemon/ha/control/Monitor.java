@@ -710,13 +710,7 @@ final class Monitor {
         }
         RegisteredCluster cluster = progress.cluster;
         List<KnownServer> servers = new ArrayList<>();
-        known.forEach((server, status) -> servers.add(new KnownServer(
-                server,
-                status.runId(),
-                status.starts(),
-                status.timeline(),
-                status.position().toString(),
-                status.history().toString())));
+        known.forEach((server, status) -> servers.add(KnownServers.entryOf(server, status)));
         commit(
                 progress,
                 new Command.SetKnown(cluster.alias(), cluster.revision().value(), servers),

@@ -76,7 +76,7 @@ public record Round(
         return Objects.requireNonNull(cluster.reparentOrNull());
     }
 
-    ClusterView view() {
+    public ClusterView view() {
         return sample.value();
     }
 

@@ -142,6 +142,17 @@ public final class KnownServers {
                         .allMatch(gtids -> gtids.toString().length() <= KnownServer.MAX_GTID_SET_LENGTH);
     }
 
+    /** The entry that records this status in the Raft log. */
+    public static KnownServer entryOf(HostPort server, ServerStatus status) {
+        return new KnownServer(
+                server,
+                status.runId(),
+                status.starts(),
+                status.timeline(),
+                status.position().toString(),
+                status.history().toString());
+    }
+
     /** Whether neither the nodes nor replicas reach the published master, or another server has its address. */
     public static boolean isMasterDead(HostPort published, Map<HostPort, ServerStatus> known, ClusterView view) {
         return new KnownServers(published, known, view).isDead;

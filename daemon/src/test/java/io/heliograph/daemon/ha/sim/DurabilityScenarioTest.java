@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.model.Blocker;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -240,5 +242,27 @@ class DurabilityScenarioTest extends Scenario {
 
         sim.expect("db1 accepts writes", 8_000, db1::isWritable);
         sim.expect("the orphan is repointed", 20_000, () -> last.source() == db1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_forced_failover_promotes_a_server_that_lost_transactions_then_its_keys_stay(String version) {
+        Setup setup = Setup.semiSync(version, 4);
+        setup.blankAfter = Duration.ofSeconds(3);
+        startAfterFailover(setup);
+        stopFlushing(db2);
+        survivors.forEach(SimServer::kill);
+        sim.run(3_000);
+        survivors.forEach(each -> each.truncate(30));
+        survivors.forEach(each -> each.restart(false));
+        sim.run(5_000);
+
+        expectForcedFailoverWithUnknownLoss();
+
+        sim.expectAlways(
+                "the new master is trusted",
+                10_000,
+                () -> liveness.isServed() && !sim.log.state().isBlank(sim.cluster()));
+        assertThat(sim.status().has(Condition.DATA_CHANGED)).isFalse();
     }
 }

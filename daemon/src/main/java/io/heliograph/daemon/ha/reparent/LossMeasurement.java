@@ -9,6 +9,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.MasterHistory;
@@ -64,8 +65,13 @@ public final class LossMeasurement {
             return Optional.empty();
         }
         Optional<KnownServer> beforeFailover = Replicas.known(cluster, failover.from());
+        GtidSet errant = Divergence.suspectOn(cluster.roles().of(failover.from()), old);
+        // the master has these GTIDs for other transactions, or is about to issue them again
+        GtidSet reused = errant.intersection(master.executed()).union(errant.of(master.id()));
         GtidSet lost = old.lostComparedTo(
-                master, GtidSet.parse(beforeFailover.map(KnownServer::position).orElse("")));
+                        master,
+                        GtidSet.parse(beforeFailover.map(KnownServer::position).orElse("")))
+                .union(reused);
         MeasuredLoss recorded = failover.loss();
         if (recorded != null && recorded.count() >= lost.size()) {
             return Optional.empty();
@@ -79,6 +85,6 @@ public final class LossMeasurement {
         return Optional.of(new Command.RecordLoss(
                 failover.alias(),
                 failover.revision().value(),
-                new MeasuredLoss(lost.toString(), lost.size(), isExact)));
+                new MeasuredLoss(lost.toString(), lost.size(), isExact && reused.isEmpty())));
     }
 }

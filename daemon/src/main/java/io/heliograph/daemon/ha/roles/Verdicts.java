@@ -183,6 +183,9 @@ public final class Verdicts {
                                 .withoutRelayLog()
                                 .allTransactions()
                                 .unusedBy(divergence.idOf(old)));
+        // Only a forced failover promotes a diverged server. Elsewhere, its errant GTIDs stand for other transactions.
+        GtidSet ambiguous = Divergence.suspectOn(
+                cluster.roles().of(candidate), view.get(candidate).server());
         RoleState next = withIds(state, view, divergence);
         for (HostPort server : view.servers().keySet()) {
             if (!server.equals(candidate)) {
@@ -191,6 +194,10 @@ public final class Verdicts {
                         its -> divergence.isComparable(server)
                                 ? its.with(divergence.verdictOf(server))
                                 : Divergence.withSuspect(its, suspect));
+                GtidSet held = view.isReachable(server)
+                        ? ambiguous.intersection(view.get(server).server().allTransactions())
+                        : ambiguous;
+                next = held.isEmpty() ? next : next.with(server, its -> Divergence.withSuspect(its, held));
                 // a divergence that the log has already was made suspect when it was found
                 next = state.of(server).isDiverged()
                         ? next

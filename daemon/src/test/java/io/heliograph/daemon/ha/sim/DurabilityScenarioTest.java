@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.ha.model.Blocker;
 import java.time.Duration;
 import java.util.List;
@@ -264,5 +265,31 @@ class DurabilityScenarioTest extends Scenario {
                 10_000,
                 () -> liveness.isServed() && !sim.log.state().isBlank(sim.cluster()));
         assertThat(sim.status().has(Condition.DATA_CHANGED)).isFalse();
+    }
+
+    @Test
+    void when_forced_failovers_go_back_and_forth_then_writes_with_reused_gtids_count_as_lost_and_errant() {
+        start(Setup.asynchronous(MYSQL, 2));
+        stopFlushing(db1);
+        db1.kill();
+        expectMaster(db2);
+        db1.truncate(10);
+        GtidSet kept = db1.status().executed();
+        db1.restart(false);
+        sim.run(5_000);
+        GtidSet reused = db2.status().executed().of(db1.id()).subtract(kept);
+
+        for (SimServer next : List.of(db1, db2)) {
+            stopFlushing(sim.master());
+            sim.master().restart(false);
+            sim.run(3_000);
+            heliograph("failover orders --force --candidate " + next.address());
+            expectMaster(next);
+            sim.run(3_000);
+        }
+
+        assertThat(reused.size()).isPositive();
+        assertThat(GtidSet.parse(stateOf(db1).verdict().gtids()).contains(reused))
+                .isTrue();
     }
 }

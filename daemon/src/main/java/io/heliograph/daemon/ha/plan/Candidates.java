@@ -411,10 +411,8 @@ public final class Candidates {
         prerequisites
                 .twinOf(server)
                 .ifPresent(twin -> faults.add(new Fault(twin.kind(), twin.clause(), Condition.UNMET_PREREQUISITE)));
-        if (status.executed()
-                .isUnrelatedTo((view.get(master).writable() ? view.get(master) : masterProbe)
-                        .server()
-                        .executed())) {
+        if (Replicas.isFromOtherCluster(
+                cluster, status, (view.get(master).writable() ? view.get(master) : masterProbe).server())) {
             faults.add(new Fault(Kind.UNRELATED_DATA, ServerClauses.UNRELATED_DATA, Condition.ERRANT_TRANSACTIONS));
         }
         // divergence is the likely cause of a replication error, but a pending comparison must not hide one

@@ -747,4 +747,23 @@ class RebuildScenarioTest extends Scenario {
 
         assertThat(refusalOf("rebuild orders db1:3306")).containsExactly(Kind.ERRANT_TRANSACTIONS);
     }
+
+    @Test
+    void when_the_master_is_a_copy_that_lists_no_earlier_master_then_the_first_master_is_no_stranger() {
+        startWithDb2AsMaster(Setup.semiSync(MARIADB, 4).autoRebuild());
+        sim.rebuilds.listsHistory = false;
+        heliograph("rebuild orders " + last.address());
+        sim.expect(
+                "the rebuild ends",
+                20_000,
+                () -> sim.cluster().roles().rebuilding().isEmpty());
+        sim.run(2_000);
+        expectProtectionBy(last);
+        heliograph("switchover orders --candidate " + last.address());
+        expectMaster(last);
+
+        db1.restart(true);
+
+        sim.expect("db1 is a replica", 30_000, () -> db1.replicatesFrom(last));
+    }
 }

@@ -589,7 +589,10 @@ final class Safety {
                 "S2: the final master " + sim.master() + " lacks acknowledged writes");
     }
 
-    /** A diverged verdict is permanent, so a comparison must never give one to a server that has the master's data. */
+    /**
+     * A diverged verdict is permanent, so a comparison must never give one to a server that has the master's data.
+     * GTIDs prove nothing about a server that shares its id, or had the master's id when the leader last read it.
+     */
     private void checkNewVerdicts(RoleState proposed) {
         for (SimServer each : sim.servers.all()) {
             ServerState earlier = sim.cluster().roles().of(each.address());
@@ -601,6 +604,7 @@ final class Safety {
                             || !earlier.verdict().gtids().isEmpty()
                             || each.differsFrom(sim.master())
                             || each.lacksOwnTransactionsOf(sim.master())
+                            || earlier.identity().id().equals(sim.master().id())
                             || each.hasTwin(),
                     "S6: " + each + " is recorded as diverged, but has the data of " + sim.master());
         }

@@ -204,6 +204,11 @@ public record ServerStatus(
                     && (!NETWORK_ERROR.matcher(error).find() || hasUsedUpRetries(Duration.ofHours(1)));
         }
 
+        /** Whether the receiver has ended with the source's error 1236, which a MySQL replica reports as 13114. */
+        public boolean isPositionRefused() {
+            return !isStarted && (error.contains("error 1236") || error.contains("error 13114"));
+        }
+
         /** Whether the receiver keeps trying to connect, and the source was full at its last attempt. */
         public boolean awaitsFreeConnection() {
             return isStarted && !isReceiving && error.contains("Too many connections");

@@ -45,7 +45,8 @@ public record ClusterView(
         /** This node's periodic probes. They can be seconds old, and differ in age. */
         OWN_PROBES,
         /**
-         * The periodic probes of a majority of the nodes. Only this node's own have variables and relay log positions.
+         * The periodic probes of a majority of the nodes. Only this node's own have variables and relay log file
+         * positions.
          */
         MAJORITY,
         /** Direct reads, each on the connection that holds the server's lock. Only these justify a statement. */

@@ -521,7 +521,9 @@ public final class Rebuilding {
         } else if (!view.get(master).writable()) {
             return await(master, ServerClauses.MASTER_NOT_WRITABLE);
         } else if (!ofMaster.isEmpty()
-                && (status.executed().isEmpty() || status.executed().isUnrelatedTo(ofMaster))) {
+                && (status.executed().isEmpty()
+                        || Replicas.isFromOtherCluster(
+                                cluster, status, view.get(master).server()))) {
             return fail(RebuildText.COPY_IS_FOREIGN);
         } else if (recipient.writable()) {
             return insist(new Operation.Fence());

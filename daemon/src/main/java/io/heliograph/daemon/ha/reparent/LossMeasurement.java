@@ -65,7 +65,7 @@ public final class LossMeasurement {
             return Optional.empty();
         }
         Optional<KnownServer> beforeFailover = Replicas.known(cluster, failover.from());
-        GtidSet errant = Divergence.suspectOn(cluster.roles().of(failover.from()), old);
+        GtidSet errant = old.certainPartOf(Divergence.suspectOn(cluster.roles().of(failover.from()), old));
         // the master has these GTIDs for other transactions, or is about to issue them again
         GtidSet reused = errant.intersection(master.executed()).union(errant.of(master.id()));
         GtidSet lost = old.lostComparedTo(

@@ -103,11 +103,11 @@ public final class Rejoining {
                 : next.with(server, its -> its.withNeedsPurged(round.needsPurged(server, master)));
     }
 
-    /** Whether a replica has the master as its source, but an error has ended its receiver. */
+    /** Whether a replica has the master as its source, but the master cannot send from its position. */
     private boolean isRefusedByMaster(HostPort server) {
         ProbeResult replica = round.at(server);
         return master.equals(replica.source())
-                && replica.server().sources().stream().anyMatch(ServerStatus.Source::hasEndedWithError);
+                && replica.server().sources().stream().anyMatch(ServerStatus.Source::isPositionRefused);
     }
 
     /** Records which threads are to run after a server has been repointed: those that the operator has not stopped. */

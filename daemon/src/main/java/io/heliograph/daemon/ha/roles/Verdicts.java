@@ -184,8 +184,10 @@ public final class Verdicts {
                                 .allTransactions()
                                 .unusedBy(divergence.idOf(old)));
         // Only a forced failover promotes a diverged server. Elsewhere, its errant GTIDs stand for other transactions.
-        GtidSet ambiguous = Divergence.suspectOn(
-                cluster.roles().of(candidate), view.get(candidate).server());
+        ServerState promoted = cluster.roles().of(candidate);
+        GtidSet ambiguous = promoted.isDiverged()
+                ? Divergence.suspectOn(promoted, view.get(candidate).server())
+                : GtidSet.NONE;
         RoleState next = withIds(state, view, divergence);
         for (HostPort server : view.servers().keySet()) {
             if (!server.equals(candidate)) {

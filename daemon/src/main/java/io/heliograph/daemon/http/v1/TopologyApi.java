@@ -206,7 +206,7 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
         String alias = request.path("alias");
         Monitoring monitoring = monitored(alias);
         RegisteredCluster cluster = node.cluster(alias);
-        // nodes exchange neither variables nor relay log positions, so the details come from this node's probes
+        // nodes exchange neither variables nor relay log file positions, so the details come from this node's probes
         ClusterView own = Divergence.withErrantTransactions(cluster, controller.view(cluster));
         return controller.reportsOfAll(Set.of(alias)).thenApply(reports -> {
             Map<String, Map<HostPort, ProbeResult>> byNode = new LinkedHashMap<>();

@@ -1491,7 +1491,7 @@ components:
           properties:
             gtids: { description: "In MySQL's notation; for MariaDB, DOMAIN-SERVER_ID:FIRST-LAST.", type: string }
             count: { type: integer }
-            exact: { description: "False if a restart or a rebuild can have removed further transactions from that server.", type: boolean }
+            exact: { description: "False if a restart or a rebuild can have removed further transactions from that server, or if GTIDs were reused.", type: boolean }
           required: [gtids, count, exact]
           additionalProperties: false
       required: [cluster, kind, from, to, reason, by, revision, time, delivered, unreachable, outageMillis, outageIsLowerBound, dataLoss, measuredLoss, timeline]

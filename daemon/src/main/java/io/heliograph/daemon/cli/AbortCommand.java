@@ -35,7 +35,7 @@ final class AbortCommand extends ClientCommand {
     @Nullable
     String server;
 
-    @Option(names = "--dry-run", description = "Show what would happen, and change nothing.")
+    @Option(names = "--dry-run", description = "Only check, and show what would happen.")
     boolean dryRun;
 
     @Override

@@ -31,7 +31,7 @@ final class AdoptCommand extends ClientCommand {
     @Option(names = "--store", paramLabel = "NAME", description = "Use only the store with this name.")
     String store = "";
 
-    @Option(names = "--dry-run", description = "Show what would happen, and change nothing.")
+    @Option(names = "--dry-run", description = "Only check, and show what would happen.")
     boolean dryRun;
 
     /**

@@ -60,7 +60,7 @@ final class ApplyCommand extends ClientCommand {
                     + " read standard input.")
     Path file = Path.of("");
 
-    @Option(names = "--dry-run", description = "Show what would happen, and change nothing.")
+    @Option(names = "--dry-run", description = "Only check, and show what would happen.")
     boolean dryRun;
 
     @Option(

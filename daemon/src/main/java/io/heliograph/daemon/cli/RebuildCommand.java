@@ -76,7 +76,7 @@ final class RebuildCommand extends ClientCommand {
 
     @Option(
             names = "--dry-run",
-            description = "Show what would happen, and change nothing. The exit code is 1 if there are blockers.")
+            description = "Only check, and show what would happen. The exit code is 1 if there are blockers.")
     boolean dryRun;
 
     @Mixin

@@ -46,11 +46,11 @@ final class OrdinaryFailures {
     private boolean isHealing;
 
     /**
-     * Whether the last failure of an asynchronous cluster ended while the fence hook was running. The hook can then
-     * power off a master that has returned, which is a second failure. See
+     * Whether the last failure of an asynchronous cluster ended between the start of the fence hook and the promotion.
+     * The nodes can then learn of writes beyond the maximum data loss, which only the powered-off master has. See
      * docs/risks.md#the-fence-hook-stops-a-master-that-has-just-returned.
      */
-    private boolean hasEndedDuringFenceHook;
+    private boolean hasEndedDuringFencing;
 
     OrdinaryFailures(Simulation sim, Faults faults, Liveness liveness, SplittableRandom random) {
         this.sim = sim;
@@ -90,12 +90,12 @@ final class OrdinaryFailures {
         sim.run(NOTICE_MILLIS);
         liveness.checkHealing(down.keySet());
         isHealing = false;
-        hasEndedDuringFenceHook = false;
+        hasEndedDuringFencing = false;
     }
 
     /** The fence hook prolongs the failure of a master until its host has power again. */
     private void powerOnFencedServers() {
-        if (isHealing && (!sim.cluster().isReparenting() || hasEndedDuringFenceHook)) {
+        if (isHealing && (!sim.cluster().isReparenting() || hasEndedDuringFencing)) {
             presentServers().stream()
                     .filter(each -> each.state() == SimServer.State.POWERED_OFF && sim.hooks.hasFenced(each))
                     .forEach(each -> each.restart(true));
@@ -226,8 +226,9 @@ final class OrdinaryFailures {
         maybeChangeLeader();
         sim.run(faults.any(DURATIONS));
         sim.trace("END of the failure");
-        hasEndedDuringFenceHook = sim.cluster().policy().isAsynchronous()
-                && sim.hooks.running().stream().anyMatch(run -> run.call.hook() == Hook.FENCE);
+        hasEndedDuringFencing = sim.cluster().policy().isAsynchronous()
+                && (sim.hooks.running().stream().anyMatch(run -> run.call.hook() == Hook.FENCE)
+                        || (sim.cluster().isDemoting() && sim.hooks.hasFenced(sim.master())));
         end.run();
     }
 

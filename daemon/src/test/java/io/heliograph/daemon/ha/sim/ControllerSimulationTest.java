@@ -81,6 +81,8 @@ class ControllerSimulationTest {
         assertThat(reached.get(profile.target)).as(profile.target).isGreaterThanOrEqualTo(count / 10);
     }
 
+    @Tag("simulation")
+    @Tag("ci")
     @Test
     void when_a_seed_is_repeated_then_so_is_its_history() {
         assertThat(new RandomHistory(Profile.MIXED, 3).run().simulation().trace())

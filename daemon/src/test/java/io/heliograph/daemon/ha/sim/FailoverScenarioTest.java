@@ -13,6 +13,7 @@ import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.reparent.Attempt;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,6 +21,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Automatic, manual and forced failovers. */
+@Tag("ci")
+@Tag("simulation")
 class FailoverScenarioTest extends Scenario {
 
     // ---- timing

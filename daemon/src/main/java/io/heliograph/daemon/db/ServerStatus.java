@@ -367,7 +367,12 @@ public record ServerStatus(
      * of its own transactions, but has those before its position.
      */
     public GtidSet ownMissingFrom(ServerStatus other) {
-        GtidSet missing = other.position.union(other.history).of(id).subtract(executed());
+        return ownMissingFrom(other.position.union(other.history));
+    }
+
+    /** As {@link #ownMissingFrom(ServerStatus)}, for the given transactions. */
+    public GtidSet ownMissingFrom(GtidSet transactions) {
+        GtidSet missing = transactions.of(id).subtract(executed());
         return history.isEmpty() || missing.isEmpty()
                 ? missing
                 : missing.withOriginsOf(history).union(missing.notBefore(position));

@@ -96,8 +96,8 @@ public final class Durability {
                     Verdict verdict = cluster.roles().of(server).verdict();
                     return !replica.id().equals(status.id())
                             && !verdict.hasUnknownData()
-                            && !status.hasLogged(
-                                    replica.retrieved().of(status.id()).subtract(GtidSet.parse(verdict.gtids())));
+                            && !status.hasLogged(status.ownMissingFrom(
+                                    replica.retrieved().subtract(GtidSet.parse(verdict.gtids()))));
                 })
                 .findFirst();
     }

@@ -766,4 +766,27 @@ class RebuildScenarioTest extends Scenario {
 
         sim.expect("db1 is a replica", 30_000, () -> db1.replicatesFrom(last));
     }
+
+    @Test
+    void when_a_copy_does_not_list_its_own_old_transactions_then_a_stopped_replica_does_not_block_its_promotion() {
+        start(Setup.semiSync(MARIADB, 4).rebuild());
+        sim.rebuilds.listsHistory = false;
+        last.stopReplication();
+        last.changeSource(null);
+        sim.run(8_000);
+        heliograph("switchover orders --candidate " + db2.address());
+        expectMaster(db2);
+        expectCompletion();
+        heliograph("rebuild orders " + db1.address());
+        sim.expect(
+                "the rebuild ends",
+                20_000,
+                () -> sim.cluster().roles().rebuilding().isEmpty());
+        sim.operator.prefer(db1);
+        sim.run(4_000);
+
+        db2.kill();
+
+        expectMaster(db1);
+    }
 }

@@ -60,8 +60,7 @@ public enum ProblemKind {
             507,
             "Full",
             "Nothing was written. Delete plain entries, or give every node more memory: HELIOGRAPH_JAVA_OPTS=-Xmx1g."),
-    OUTCOME_UNKNOWN(
-            504, "Outcome unknown", "The request may have been applied. Check the state before you repeat it.");
+    OUTCOME_UNKNOWN(504, "Outcome unknown", "The request may have been applied. Check the state before you repeat it.");
 
     private static final String TYPE = "urn:heliograph:problem:";
 

@@ -6,6 +6,7 @@ import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
+import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -13,6 +14,10 @@ import java.util.regex.Pattern;
 import org.commonmark.Extension;
 import org.commonmark.ext.gfm.tables.TablesExtension;
 import org.commonmark.ext.heading.anchor.HeadingAnchorExtension;
+import org.commonmark.node.AbstractVisitor;
+import org.commonmark.node.Image;
+import org.commonmark.node.Link;
+import org.commonmark.node.Node;
 import org.commonmark.parser.Parser;
 import org.commonmark.renderer.html.HtmlRenderer;
 
@@ -53,7 +58,7 @@ final class DocumentationPages {
 
     private ApiResponse show(ApiRequest request) {
         String page = request.path("page");
-        if (!PAGE.matcher(page).matches() || DocumentationPages.class.getResource(RESOURCES + page) == null) {
+        if (!exists(page)) {
             throw new HttpProblem(ProblemKind.NOT_FOUND, "there is no such page; /docs/README.md lists all");
         }
         ApiResponse response = request.acceptsHtml()
@@ -66,13 +71,45 @@ final class DocumentationPages {
         return response.withHeader("Vary", "Accept");
     }
 
+    private static boolean exists(String page) {
+        return PAGE.matcher(page).matches() && DocumentationPages.class.getResource(RESOURCES + page) != null;
+    }
+
     private static String render(String page) {
         List<Extension> extensions = List.of(TablesExtension.create(), HeadingAnchorExtension.create());
-        String html = HtmlRenderer.builder()
-                .extensions(extensions)
-                .build()
-                .render(Parser.builder().extensions(extensions).build().parse(StaticFiles.read(RESOURCES + page)));
+        Node document = Parser.builder().extensions(extensions).build().parse(StaticFiles.read(RESOURCES + page));
+        document.accept(new DeadLinkRemover(URI.create(page)));
+        String html = HtmlRenderer.builder().extensions(extensions).build().render(document);
         String[] path = page.split("/");
         return FRAME.formatted("../".repeat(path.length), path[path.length - 1].replace(".md", ""), html);
+    }
+
+    /**
+     * A node serves only the pages. This removes images, and turns links to other files of the repository into text.
+     */
+    private static final class DeadLinkRemover extends AbstractVisitor {
+
+        private final URI page;
+
+        DeadLinkRemover(URI page) {
+            this.page = page;
+        }
+
+        @Override
+        public void visit(Image image) {
+            image.unlink();
+        }
+
+        @Override
+        public void visit(Link link) {
+            URI target = page.resolve(link.getDestination());
+            if (target.isAbsolute() || exists(target.getPath())) {
+                return;
+            }
+            while (link.getFirstChild() != null) {
+                link.insertBefore(link.getFirstChild());
+            }
+            link.unlink();
+        }
     }
 }

@@ -32,4 +32,22 @@ class DocumentationPagesTest {
             }
         }
     }
+
+    @Test
+    void when_a_page_refers_to_files_that_a_node_does_not_serve_then_it_has_no_dead_links() throws IOException {
+        try (TestNode node = TestNode.alone()) {
+            Map<String, String> browser = Map.of("Accept", "text/html");
+
+            assertThat(node.client
+                            .call("GET", "/docs/design/architecture.md", "", browser)
+                            .body())
+                    .contains("RequestDispatcher", "href=\"failover.md")
+                    .doesNotContain(".java\"");
+            assertThat(node.client
+                            .call("GET", "/docs/reference/page.md", "", browser)
+                            .body())
+                    .contains("<h1")
+                    .doesNotContain("<img");
+        }
+    }
 }

@@ -136,6 +136,7 @@ public final class Advice {
         return Remedy.of("Remove that cause, or abort the operation.", Commands.abort(alias));
     }
 
+    /** For a running failover that has no candidate, while its old master responds again. */
     public static Remedy abortToKeepMaster(String alias) {
         return Remedy.ofLastResort(
                 "Abort the operation. The status then says how to keep the master.",
@@ -341,6 +342,11 @@ public final class Advice {
         return Remedy.of(
                         "Keep its applier running, and do not repoint it. The leader does that once the replica has those transactions.")
                 .or(eraseReplica(alias, server));
+    }
+
+    /** For a receiver that has ended with error 1236, usually because its source has purged what it needs. */
+    public static Remedy repairPosition(String alias, HostPort server) {
+        return repairReceiver(server).or(eraseReplica(alias, server));
     }
 
     private static Remedy eraseReplica(String alias, HostPort server) {

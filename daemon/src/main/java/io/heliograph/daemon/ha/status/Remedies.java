@@ -310,6 +310,8 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
                 : found.withFact(server + " " + Prerequisite.REPLICATION_AT_STARTUP.withReason(skipsStart));
         if (stateOf(server).mustRejoin()) {
             return stopped.withRemedy(Advice.AWAIT_REJOIN);
+        } else if (replica.server().sources().stream().anyMatch(ServerStatus.Source::isPositionRefused)) {
+            return found.withRemedy(Advice.repairPosition(alias(), server));
         }
         boolean canStart = replica.note().isEmpty() && canRejoin(server) && !hasChangedIdentity(server);
         return stopped.withRemedy(canStart ? Advice.startReplication(alias(), server) : Advice.repairReceiver(server));

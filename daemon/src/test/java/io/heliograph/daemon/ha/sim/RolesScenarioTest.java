@@ -707,4 +707,22 @@ class RolesScenarioTest extends Scenario {
         sim.expect("a replica takes over", 15_000, () -> sim.master() != db1 && liveness.isServed());
         assertThat(sim.safety.lostWrites()).isZero();
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_replica_is_down_for_longer_than_the_binary_logs_last_then_the_status_offers_a_rebuild(String version) {
+        start(Setup.semiSync(version, 4).rebuild());
+        last.kill();
+        sim.run(4_000);
+        db1.purgeBinaryLogs();
+
+        last.restart(true);
+
+        assertThat(awaitText(Condition.REPLICATION_STOPPED, 15_000))
+                .contains("heliograph rebuild orders " + last.address());
+        heliograph("rebuild orders " + last.address());
+        sim.expect("the cluster is healthy", 30_000, () -> sim.status()
+                .conditions()
+                .isEmpty());
+    }
 }

@@ -550,7 +550,7 @@ final class Monitor {
         if (returned.isPresent()) {
             return new Detection(returned.get(), Condition.NONE);
         }
-        Detection detection = PromotionDetector.decide(master, known, progress.reported, view);
+        Detection detection = PromotionDetector.decide(master, known, cluster.roles(), progress.reported, view);
         if (detection.condition() == Condition.DEAD_MASTER && !new Witnesses(cluster, view).confirmDeath()) {
             return new Detection(
                     null,

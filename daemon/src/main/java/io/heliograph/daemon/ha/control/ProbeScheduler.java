@@ -885,7 +885,7 @@ final class ProbeScheduler implements ClusterController.Probes {
                 .map(merged -> Replicas.withoutRecipients(cluster, merged))
                 .orElseThrow();
         HostPort master = cluster.master().address();
-        Detection detection = PromotionDetector.decide(master, tracked.known, Set.of(), view);
+        Detection detection = PromotionDetector.decide(master, tracked.known, cluster.roles(), Set.of(), view);
         boolean isUrgent = detection.newMaster().isPresent()
                 || detection.condition().impact().severity() == Condition.Severity.CRITICAL
                 || (detection.condition() == Condition.SPLIT_BRAIN

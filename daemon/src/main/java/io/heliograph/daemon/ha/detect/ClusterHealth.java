@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.detect;
 
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
@@ -29,14 +30,16 @@ public final class ClusterHealth {
     private final ClusterView view;
     private final ProbeResult master;
     private final Function<HostPort, @Nullable Detection> rejection;
+    private final RoleState roles;
 
     /** @param rejection why a server could not be the new master even if a hook reported it; null if it could */
-    public ClusterHealth(KnownServers servers, Function<HostPort, @Nullable Detection> rejection) {
+    public ClusterHealth(KnownServers servers, RoleState roles, Function<HostPort, @Nullable Detection> rejection) {
         this.servers = servers;
         this.published = servers.published;
         this.view = servers.view;
         this.master = servers.master;
         this.rejection = rejection;
+        this.roles = roles;
     }
 
     /** Returns a detection without a new master. */
@@ -69,7 +72,7 @@ public final class ClusterHealth {
             return about(Condition.WRITES_BLOCKED, published, ServerClauses.writesBlocked(status.blockedWrites()));
         }
         Optional<Detection> second = Stream.concat(rivals.stream(), writable.stream())
-                .flatMap(server -> ofOtherWritable(server, published, view).stream())
+                .flatMap(server -> ofOtherWritable(server, published, roles, view).stream())
                 .min(Comparator.comparing(detection -> detection.condition() != Condition.ERRANT_TRANSACTIONS));
         if (second.isPresent()) {
             return second.get();
@@ -78,7 +81,8 @@ public final class ClusterHealth {
     }
 
     /** The condition of a server that accepts writes although it is not the published master; empty for any other. */
-    public static Optional<Detection> ofOtherWritable(HostPort server, HostPort published, ClusterView view) {
+    public static Optional<Detection> ofOtherWritable(
+            HostPort server, HostPort published, RoleState roles, ClusterView view) {
         ProbeResult probe = view.get(server);
         boolean isAwaitingMaster = !view.isReachable(published)
                 && probe.server().isReplicating()
@@ -89,9 +93,8 @@ public final class ClusterHealth {
             return Optional.of(about(Condition.WRITABLE_REPLICA, server, ServerClauses.WRITABLE_REPLICA));
         }
         return Optional.of(
-                probe.server()
-                                .executed()
-                                .isUnrelatedTo(view.get(published).server().executed())
+                Replicas.isFromOtherCluster(
+                                roles, probe.server(), view.get(published).server())
                         ? about(Condition.ERRANT_TRANSACTIONS, server, ServerClauses.WRITABLE_WITH_UNRELATED_DATA)
                         : about(Condition.SPLIT_BRAIN, server, ServerClauses.splitBrain(published)));
     }

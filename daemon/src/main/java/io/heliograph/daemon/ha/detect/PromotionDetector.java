@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.detect;
 
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
@@ -105,11 +106,16 @@ public final class PromotionDetector {
 
     /**
      * @param known see {@link KnownServers#nextKnown}
+     * @param roles affects only the condition, and never the choice of a new master
      * @param reported servers that hooks have reported as promoted
      */
     public static Detection decide(
-            HostPort published, Map<HostPort, ServerStatus> known, Set<HostPort> reported, ClusterView view) {
-        return new PromotionDetector(new KnownServers(published, known, view)).decide(reported);
+            HostPort published,
+            Map<HostPort, ServerStatus> known,
+            RoleState roles,
+            Set<HostPort> reported,
+            ClusterView view) {
+        return new PromotionDetector(new KnownServers(published, known, view)).decide(roles, reported);
     }
 
     /**
@@ -150,7 +156,7 @@ public final class PromotionDetector {
         return replaced;
     }
 
-    private Detection decide(Set<HostPort> reported) {
+    private Detection decide(RoleState roles, Set<HostPort> reported) {
         Set<HostPort> writable = servers.others(server -> view.get(server).writable());
         for (Evidence evidence : Evidence.values()) {
             List<HostPort> proven = writable.stream()
@@ -170,7 +176,7 @@ public final class PromotionDetector {
                 break;
             }
         }
-        Detection now = new ClusterHealth(servers, this::rejection).diagnose();
+        Detection now = new ClusterHealth(servers, roles, this::rejection).diagnose();
         return reported.stream()
                 .filter(server -> !server.equals(published))
                 .flatMap(server -> Stream.ofNullable(rejection(server)))

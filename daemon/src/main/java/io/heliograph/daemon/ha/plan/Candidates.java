@@ -412,7 +412,7 @@ public final class Candidates {
                 .twinOf(server)
                 .ifPresent(twin -> faults.add(new Fault(twin.kind(), twin.clause(), Condition.UNMET_PREREQUISITE)));
         if (Replicas.isFromOtherCluster(
-                cluster, status, (view.get(master).writable() ? view.get(master) : masterProbe).server())) {
+                cluster.roles(), status, (view.get(master).writable() ? view.get(master) : masterProbe).server())) {
             faults.add(new Fault(Kind.UNRELATED_DATA, ServerClauses.UNRELATED_DATA, Condition.ERRANT_TRANSACTIONS));
         }
         // divergence is the likely cause of a replication error, but a pending comparison must not hide one

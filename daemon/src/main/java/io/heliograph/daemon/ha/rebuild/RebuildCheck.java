@@ -232,7 +232,7 @@ public final class RebuildCheck {
 
     private Optional<Blocker> checkData() {
         ServerStatus source = view.get(master).server();
-        if (Replicas.isFromOtherCluster(cluster, recipient.server(), source)) {
+        if (Replicas.isFromOtherCluster(cluster.roles(), recipient.server(), source)) {
             return blocker(Kind.UNRELATED_DATA, server, RebuildText.UNRELATED);
         } else if (roles.of(server).isIncomplete()) {
             return Optional.empty();

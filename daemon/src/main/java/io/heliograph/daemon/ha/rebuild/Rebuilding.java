@@ -523,7 +523,7 @@ public final class Rebuilding {
         } else if (!ofMaster.isEmpty()
                 && (status.executed().isEmpty()
                         || Replicas.isFromOtherCluster(
-                                cluster, status, view.get(master).server()))) {
+                                cluster.roles(), status, view.get(master).server()))) {
             return fail(RebuildText.COPY_IS_FOREIGN);
         } else if (recipient.writable()) {
             return insist(new Operation.Fence());

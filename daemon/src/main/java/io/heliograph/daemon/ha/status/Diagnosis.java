@@ -145,7 +145,7 @@ public record Diagnosis(
                             Condition.SPLIT_BRAIN, server, ConditionText.bypassesReadOnly(server), Advice.REVOKE_BYPASS)
                     .withImpact(Impact.WRITES_LOST));
         }
-        return ClusterHealth.ofOtherWritable(server, cluster.master().address(), view)
+        return ClusterHealth.ofOtherWritable(server, cluster.master().address(), cluster.roles(), view)
                 .or(() -> divergedAndUnreachable(server, cluster, view))
                 .or(() -> candidates
                         .faultOf(server)

@@ -150,7 +150,7 @@ public final class Replicas {
         return (!knownGtids.isEmpty()
                         && unknown.size() > MAX_UNKNOWN_TRANSACTIONS
                         && 2 * unknown.size() > now.executed().size())
-                || isFromOtherCluster(cluster, now, master)
+                || isFromOtherCluster(cluster.roles(), now, master)
                 || now.executed().isUnrelatedTo(knownGtids)
                 || (known != null && known.starts() > 0 && now.starts() > 0 && now.starts() <= known.starts())
                 // it lacks more than half of its known transactions; a crash would lose only the last few
@@ -161,12 +161,11 @@ public final class Replicas {
      * Whether a server's transactions share no origin with those of the master, or with those that the Raft log has
      * accepted. A MariaDB master that was restored from a backup lists no earlier masters.
      */
-    public static boolean isFromOtherCluster(RegisteredCluster cluster, ServerStatus server, ServerStatus master) {
+    public static boolean isFromOtherCluster(RoleState roles, ServerStatus server, ServerStatus master) {
         return server.executed().isUnrelatedTo(master.executed())
                 && (master.history().isEmpty()
-                        || cluster.servers().stream()
-                                .map(each -> GtidSet.parse(
-                                        cluster.roles().of(each).identity().acceptedGtids()))
+                        || roles.servers().values().stream()
+                                .map(each -> GtidSet.parse(each.identity().acceptedGtids()))
                                 .allMatch(accepted -> accepted.isEmpty() || accepted.isUnrelatedTo(server.executed())));
     }
 

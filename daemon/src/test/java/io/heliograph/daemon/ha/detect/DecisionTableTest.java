@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.detect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.RoleState;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
@@ -216,7 +217,11 @@ class DecisionTableTest {
                         known.put(server, status("run " + server.host().charAt(2), "origin:1-5", 0)));
         known.remove(server((char) ('0' + unknown)));
         return PromotionDetector.decide(
-                MASTER, known, reported == 0 ? Set.of() : Set.of(server((char) ('0' + reported))), view);
+                MASTER,
+                known,
+                RoleState.NONE,
+                reported == 0 ? Set.of() : Set.of(server((char) ('0' + reported))),
+                view);
     }
 
     @ParameterizedTest

@@ -748,8 +748,7 @@ class RebuildScenarioTest extends Scenario {
         assertThat(refusalOf("rebuild orders db1:3306")).containsExactly(Kind.ERRANT_TRANSACTIONS);
     }
 
-    @Test
-    void when_the_master_is_a_copy_that_lists_no_earlier_master_then_the_first_master_is_no_stranger() {
+    private void promoteCopyThatListsNoEarlierMaster() {
         startWithDb2AsMaster(Setup.semiSync(MARIADB, 4).autoRebuild());
         sim.rebuilds.listsHistory = false;
         heliograph("rebuild orders " + last.address());
@@ -761,10 +760,30 @@ class RebuildScenarioTest extends Scenario {
         expectProtectionBy(last);
         heliograph("switchover orders --candidate " + last.address());
         expectMaster(last);
+    }
+
+    @Test
+    void when_the_master_is_a_copy_that_lists_no_earlier_master_then_the_first_master_is_no_stranger() {
+        promoteCopyThatListsNoEarlierMaster();
 
         db1.restart(true);
 
         sim.expect("db1 is a replica", 30_000, () -> db1.replicatesFrom(last));
+    }
+
+    @Test
+    void when_the_master_is_such_a_copy_and_a_backup_of_the_first_master_accepts_writes_then_that_is_a_split_brain() {
+        promoteCopyThatListsNoEarlierMaster();
+
+        expectCompletion();
+        sim.run(10_000);
+        SimServer restored = sim.servers.all().get(2);
+
+        restored.restartWithCopyOf(db1, false, true);
+        restored.changeSource(null);
+        restored.setWritable();
+
+        assertThat(awaitText(Condition.SPLIT_BRAIN, 15_000)).startsWith("db3:3306");
     }
 
     @Test

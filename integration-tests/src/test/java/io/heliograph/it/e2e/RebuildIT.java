@@ -118,6 +118,32 @@ class RebuildIT {
         eventually("no condition", () -> assertThat(conditions()).isEmpty());
     }
 
+    @ParameterizedTest
+    @EnumSource(Product.class)
+    void when_the_master_purges_what_a_dead_replica_needs_then_the_status_offers_a_rebuild_that_works(Product product)
+            throws Exception {
+        start(product, 3);
+        servers.kill(3);
+        servers.run(1, "insert into notes values (50, 'to be purged')");
+        awaitEqualData(2);
+        servers.run(1, "flush binary logs");
+        String newest = servers.query(1, isMySql ? "show binary log status" : "show master status");
+        // the master keeps a file until its dump threads and its binlog checkpoint have left it
+        eventually("the purge", () -> {
+            servers.run(1, "purge binary logs to '" + newest + "'");
+            assertThat(servers.query(1, "show binary logs")).isEqualTo(newest);
+        });
+
+        servers.startAgain(3);
+
+        eventually("the advice", () -> assertThat(topology().path("problems"))
+                .filteredOn(each -> each.path("name").asText().equals("replication-stopped"))
+                .singleElement()
+                .asString()
+                .contains("heliograph rebuild orders " + address(3)));
+        awaitCompletion(beginRebuild(3), 3);
+    }
+
     @Test
     void when_a_clone_would_empty_a_myisam_table_then_no_rebuild_begins_until_it_is_converted() throws Exception {
         start(Product.MYSQL_8_4, 3);

@@ -9,6 +9,7 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.CopyResult;
 import io.heliograph.daemon.ha.explain.Advice;
+import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
 import java.util.List;
@@ -746,6 +747,25 @@ class RebuildScenarioTest extends Scenario {
         sim.run(3_000);
 
         assertThat(refusalOf("rebuild orders db1:3306")).containsExactly(Kind.ERRANT_TRANSACTIONS);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_a_hook_leaves_no_gtids_or_those_of_a_stranger_then_the_rebuild_fails(boolean hasOtherGtids) {
+        startWithDb2AsMaster(Setup.semiSync(MARIADB, 4).rebuild());
+        rebuild(last);
+        expectErasure(last);
+        sim.expect("the copy ends", 20_000, () -> !sim.rebuilds.isCopying(last));
+
+        last.erase(true);
+        if (hasOtherGtids) {
+            last.writeAsAdmin(unused -> {});
+        }
+
+        expect(last, Phase.FAILED);
+        assertThat(rebuildOf(last).timeline())
+                .extracting(Step::text)
+                .anyMatch(text -> text.contains(RebuildText.COPY_IS_FOREIGN));
     }
 
     private void promoteCopyThatListsNoEarlierMaster() {

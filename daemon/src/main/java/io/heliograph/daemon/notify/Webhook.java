@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import okhttp3.Call;
 import okhttp3.Credentials;
 import okhttp3.HttpUrl;
@@ -232,7 +233,9 @@ final class Webhook implements Receiver {
     static ObjectNode body(NotificationForm form, ObjectNode event, @Nullable SecretFile secret) {
         String text = event.path("text").asText();
         String severity = event.path("severity").asText();
-        String subject = event.path("cluster").asText(event.path("node").asText());
+        String subjectType =
+                Stream.of("node", "group").filter(event::has).findFirst().orElse("cluster");
+        String subject = event.path(subjectType).asText();
         String link = event.path("url").asText();
         String runbook = event.path("runbook").asText();
         ObjectNode body = JsonNodeFactory.instance.objectNode();
@@ -277,7 +280,7 @@ final class Webhook implements Receiver {
                 boolean isResolved = severity.equals("ok");
                 body.put("routing_key", secret == null ? "" : secret.get())
                         .put("event_action", isResolved ? "resolve" : "trigger")
-                        .put("dedup_key", "heliograph/" + (event.has("node") ? "node/" : "") + subject);
+                        .put("dedup_key", "heliograph/" + (event.has("cluster") ? "" : subjectType + "/") + subject);
                 if (!isResolved) {
                     body.putObject("payload")
                             .put("summary", text.substring(0, Math.min(text.length(), MAX_SUMMARY)))

@@ -13,7 +13,9 @@ import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.health.ClusterReport;
 import io.heliograph.daemon.health.MemberStatus;
 import io.heliograph.daemon.health.NodeHealth;
+import io.heliograph.daemon.health.Problem;
 import io.heliograph.daemon.health.Reports;
+import io.heliograph.daemon.health.Subject;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.notify.Receiver.Outcome;
 import io.heliograph.daemon.notify.Receiver.Result;
@@ -247,6 +249,25 @@ class NotifierTest {
         ObjectNode end = Webhook.body(NotificationForm.PAGERDUTY, events.get(1), SecretFile.open(key));
         assertThat(end.path("event_action").asText()).isEqualTo("resolve");
         assertThat(end.path("dedup_key")).isEqualTo(alert.path("dedup_key"));
+    }
+
+    /** PagerDuty rejects an alert without a source. */
+    @Test
+    void when_subjects_of_each_type_have_one_name_then_each_alert_has_a_source_and_its_own_key() {
+        List<ObjectNode> alerts = new ArrayList<>();
+        for (Subject.Type type : Subject.Type.values()) {
+            Subject subject = new Subject(type, "a", "");
+            List<Problem> found = List.of(new Problem(subject, DEAD.conditions().get(0)));
+            alerts.add(Webhook.body(
+                    NotificationForm.PAGERDUTY,
+                    Event.of(subject, found, clock.instant(), clock.instant()).json(),
+                    null));
+        }
+
+        assertThat(alerts)
+                .extracting(alert -> alert.at("/payload/source").asText())
+                .containsOnly("a");
+        assertThat(alerts).extracting(alert -> alert.path("dedup_key").asText()).doesNotHaveDuplicates();
     }
 
     @Test

@@ -792,7 +792,7 @@ class RebuildScenarioTest extends Scenario {
     }
 
     @Test
-    void when_the_master_is_such_a_copy_and_a_backup_of_the_first_master_accepts_writes_then_that_is_a_split_brain() {
+    void when_the_master_is_a_copy_without_history_and_an_old_backup_accepts_writes_then_that_is_a_split_brain() {
         promoteCopyThatListsNoEarlierMaster();
 
         expectCompletion();

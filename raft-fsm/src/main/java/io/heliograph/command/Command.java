@@ -34,7 +34,7 @@ public sealed interface Command {
         BEGIN_GROUP(BeginGroup.class),
         RAISE_LEVEL(RaiseLevel.class),
         SET_DETECTED_MASTER(SetDetectedMaster.class),
-        BLANK_MASTER(BlankMaster.class),
+        WITHDRAW_MASTER(WithdrawMaster.class),
         SET_KNOWN(SetKnown.class),
         CREATE_TOKEN(CreateToken.class),
         REVOKE_TOKEN(RevokeToken.class),
@@ -159,29 +159,39 @@ public sealed interface Command {
     record SetDetectedMaster(SetMaster command, long revision) implements Command {}
 
     /**
-     * Blanks the keys of a monitored cluster whose master is dead, until a master is published.
+     * Withdraws the master of a monitored cluster until a master is published, and raises the cluster's revision. See
+     * {@link io.heliograph.fsm.RegisteredCluster#isWithdrawn}.
      *
      * @param revision revision of the cluster that the decision is based on; with another one, nothing changes
      * @param decidedAt time on the proposing node, in milliseconds since 1970
+     * @param blanksKeys true to empty the keys; false to leave their values as they are
      */
-    record BlankMaster(String alias, long revision, long decidedAt) implements Command {}
+    record WithdrawMaster(String alias, long revision, long decidedAt, boolean blanksKeys) implements Command {}
 
     /**
      * Begins a switchover or failover. Until {@link PromoteMaster}, no server of the cluster may be made writable. A
-     * failover also blanks the keys, unless it needs a hook, whose failure must change nothing: then
-     * {@link BlankMaster} follows. An automatic failover is rejected during a pause; one that names another server,
+     * failover also withdraws the master, unless it needs a hook, whose failure must change nothing: then
+     * {@link WithdrawMaster} follows. An automatic failover is rejected during a pause; one that names another server,
      * also during a cooldown and the maintenance of either server, and unless a semi-sync cluster is protected.
      *
      * @param revision revision of the cluster that the decision is based on; with another one, nothing changes
      * @param decidedAt time on the proposing node, in milliseconds since 1970
      * @param limit for the automatic failover of a dead master, the leader's setting; otherwise null. See
      *     {@link io.heliograph.fsm.RecentFailovers}
+     * @param blanksKeys whether to empty the keys if this command withdraws the master. Only the leader's controller
+     *     sets it
      */
-    record BeginReparent(String alias, long revision, Reparent reparent, long decidedAt, @Nullable FailoverLimit limit)
+    record BeginReparent(
+            String alias,
+            long revision,
+            Reparent reparent,
+            long decidedAt,
+            @Nullable FailoverLimit limit,
+            boolean blanksKeys)
             implements Command {
 
         public BeginReparent(String alias, long revision, Reparent reparent, long decidedAt) {
-            this(alias, revision, reparent, decidedAt, null);
+            this(alias, revision, reparent, decidedAt, null, false);
         }
     }
 
@@ -480,7 +490,7 @@ public sealed interface Command {
                         case SET_DETECTED_MASTER -> ((SetDetectedMaster) command)
                                 .command()
                                 .alias();
-                        case BLANK_MASTER -> ((BlankMaster) command).alias();
+                        case WITHDRAW_MASTER -> ((WithdrawMaster) command).alias();
                         case BEGIN_REPARENT -> ((BeginReparent) command).alias();
                         case PROMOTE_MASTER -> ((PromoteMaster) command)
                                 .command()

@@ -202,7 +202,7 @@ public record Reparent(
         return progress.facts.contains(fact);
     }
 
-    /** Whether a hook can still block it, so that it begins without blanking the keys. */
+    /** Whether a hook can still block it, so that it begins without withdrawing the master. */
     public boolean needsHook() {
         return has(Fact.NEEDS_PRE_FAILOVER) || (has(Fact.NEEDS_FENCE) && !has(Fact.SKIPS_FENCE));
     }

@@ -74,9 +74,9 @@ final class ClusterCommands {
         }
         RegisteredCluster configured = next == null ? cluster.withMonitoring(null) : configured(cluster, next);
         now.clusters().put(configured);
-        // without monitoring, nothing else would refill blank keys
-        return next == null && now.isBlank(configured)
-                ? publisher.refill(now, index, configured)
+        // without monitoring, nothing else would publish a withdrawn master again
+        return next == null && configured.isWithdrawn()
+                ? publisher.republish(now, index, configured)
                 : new Done(cluster.revision(), true, List.of());
     }
 
@@ -185,7 +185,8 @@ final class ClusterCommands {
         now.clusters().remove(command.from());
         WriteSet set = Publisher.publish(
                 now,
-                cluster.published(command.to(), command.prefix(), cluster.master(), revision),
+                cluster.published(command.to(), command.prefix(), cluster.master(), revision)
+                        .withWithdrawn(false),
                 command.decidedAt(),
                 heads);
         // a removed cluster may have had this alias: its newer master in a store is not this cluster's
@@ -196,7 +197,7 @@ final class ClusterCommands {
 
     private Done removeCluster(ReplicatedState now, long index, RegisteredCluster cluster) {
         // its keys stay as they are from now on
-        Done done = now.isBlank(cluster) ? publisher.refill(now, index, cluster) : withoutKeys(true);
+        Done done = now.isBlank(cluster) ? publisher.republish(now, index, cluster) : withoutKeys(true);
         now.clusters().remove(cluster.alias());
         return done;
     }

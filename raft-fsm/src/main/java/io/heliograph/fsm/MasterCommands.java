@@ -6,11 +6,11 @@ import static io.heliograph.fsm.Results.unchanged;
 import static io.heliograph.fsm.Results.withoutKeys;
 
 import io.heliograph.command.Command.AliasedMaster;
-import io.heliograph.command.Command.BlankMaster;
 import io.heliograph.command.Command.KeepMaster;
 import io.heliograph.command.Command.SetDetectedMaster;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Command.SubmitMasters;
+import io.heliograph.command.Command.WithdrawMaster;
 import io.heliograph.command.Master;
 import io.heliograph.command.Reparent;
 import io.heliograph.fsm.CommandResult.Done;
@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Applies the commands that publish or blank a master outside a reparent. */
+/** Applies the commands that publish or withdraw a master outside a reparent. */
 final class MasterCommands {
 
     private final Publisher publisher;
@@ -62,7 +62,7 @@ final class MasterCommands {
             // publishing an inherited master confirms it, which needs a revision above that of every store
             boolean confirms = now.desired().inherited(cluster.head()).isPresent()
                     && (generation == 0 || generation > cluster.generation());
-            if (isSame && !now.isBlank(cluster) && !confirms) {
+            if (isSame && !cluster.isWithdrawn() && !confirms) {
                 now.clusters().put(cluster.withGeneration(Math.max(generation, cluster.generation())));
                 return unchanged(now, cluster);
             }
@@ -90,7 +90,7 @@ final class MasterCommands {
         if (cluster != null
                 && cluster.master().address().equals(set.master().address())
                 && cluster.revision().isNewerThan(stored)) {
-            // this group has refreshed or blanked that master since
+            // this group has refreshed or withdrawn that master since
             now.desired().inherited.put(head, stored);
             publisher.announce(List.of(head));
             return withoutKeys(true);
@@ -98,8 +98,13 @@ final class MasterCommands {
         // before the group has its epoch, a new revision could be mistaken for one of an earlier group
         boolean keepsRevision =
                 now.isRestored() || (cluster != null && cluster.master().equals(set.master()) && !now.isBlank(cluster));
+        // keys that name a withdrawn master do not show whether it was published again
+        boolean staysWithdrawn = cluster != null
+                && cluster.isWithdrawn()
+                && !now.isBlank(cluster)
+                && cluster.master().address().equals(set.master().address());
         Optional<RegisteredCluster> known = Optional.ofNullable(cluster);
-        return publisher.publishNewMaster(
+        Done published = publisher.publishNewMaster(
                 now,
                 keepsRevision ? stored : Revision.of(now.epoch(), index),
                 stored,
@@ -108,11 +113,15 @@ final class MasterCommands {
                 continued(known, set),
                 MasterChange.Kind.PUBLISHED,
                 "");
+        if (staysWithdrawn) {
+            now.clusters().put(now.clusters().get(set.alias()).orElseThrow().withWithdrawn(true));
+        }
+        return published;
     }
 
     /**
-     * Publishing another master ends a reparent. Refilling the blank keys of the same master must not end the
-     * repointing of the others.
+     * Publishing another master ends a reparent. Publishing a withdrawn master again must not end the repointing of the
+     * others.
      */
     private static @Nullable Reparent continued(Optional<RegisteredCluster> known, SetMaster command) {
         return known.filter(cluster ->
@@ -135,13 +144,13 @@ final class MasterCommands {
         return published;
     }
 
-    CommandResult blankMaster(ReplicatedState now, long index, BlankMaster command) {
+    CommandResult withdrawMaster(ReplicatedState now, long index, WithdrawMaster command) {
         return now.clusters()
                 .get(command.alias())
                 .filter(cluster -> cluster.monitoring().isPresent()
                         && cluster.revision().value() == command.revision()
                         && rejectDuringSwitchover(cluster).isEmpty())
-                .map(cluster -> publisher.blank(now, index, cluster, command.decidedAt()))
+                .map(cluster -> publisher.withdraw(now, index, cluster, command.decidedAt(), command.blanksKeys()))
                 .orElse(withoutKeys(false));
     }
 

@@ -71,7 +71,7 @@ final class Publisher {
             @Nullable Reparent reparent,
             MasterChange.Kind kind,
             String by) {
-        // false if the same master is published after its keys were blank
+        // false if the same master is published after it was withdrawn
         boolean isChange = known.filter(
                         old -> !old.master().address().equals(command.master().address()))
                 .isPresent();
@@ -90,7 +90,8 @@ final class Publisher {
                         .orElse(null),
                 known.map(RegisteredCluster::policyOrNull).orElse(null),
                 reparent,
-                known.map(RegisteredCluster::restrictions).orElse(FailoverRestrictions.NONE));
+                known.map(RegisteredCluster::restrictions).orElse(FailoverRestrictions.NONE),
+                false);
         if (isChange) {
             // A reparent replaces this by the state that its leader has computed.
 
@@ -146,18 +147,26 @@ final class Publisher {
                 cluster.master().entries(cluster.prefix(), cluster.alias()));
     }
 
-    Done blank(ReplicatedState now, long index, RegisteredCluster known, long decidedAt) {
-        RegisteredCluster cluster = known.withRevision(Revision.of(now.epoch(), index));
-        WriteSet set = writeSet(cluster, decidedAt).blank();
+    /** @param blanksKeys if false, the keys get a new revision and keep their values, even empty ones */
+    Done withdraw(ReplicatedState now, long index, RegisteredCluster known, long decidedAt, boolean blanksKeys) {
+        RegisteredCluster cluster =
+                known.withRevision(Revision.of(now.epoch(), index)).withWithdrawn(true);
+        WriteSet set = blanksKeys
+                ? writeSet(cluster, decidedAt).blank()
+                : now.desired()
+                        .get(cluster.head())
+                        .orElseGet(() -> writeSet(cluster, decidedAt))
+                        .withRevision(cluster.revision());
         now.clusters().put(cluster);
         listener.changed(now.desired().put(set));
         return new Done(set.revision(), true, set.entries());
     }
 
-    /** Refills the blank keys of a cluster with its last master. */
-    Done refill(ReplicatedState now, long index, RegisteredCluster cluster) {
+    /** Publishes a withdrawn master again. */
+    Done republish(ReplicatedState now, long index, RegisteredCluster cluster) {
         List<String> heads = new ArrayList<>();
-        WriteSet set = publish(now, cluster.withRevision(Revision.of(now.epoch(), index)), 0, heads);
+        WriteSet set = publish(
+                now, cluster.withRevision(Revision.of(now.epoch(), index)).withWithdrawn(false), 0, heads);
         listener.changed(heads);
         return new Done(set.revision(), true, set.entries());
     }

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * @param policyOrNull null for an unmonitored cluster, so that the state contains no default of this version
  * @param reparentOrNull the running or last switchover or failover; null if another master was published since
  * @param restrictions pauses, maintenance and cooldown
+ * @param isWithdrawn whether {@code master} no longer counts as the master, because a failover has begun to replace it
+ *     or {@code topology.blank-after} has expired. That lasts until a master is published, even after an abort. The
+ *     keys still name a withdrawn master, unless they are {@link ReplicatedState#isBlank blank}
  */
 public record RegisteredCluster(
         String alias,
@@ -39,7 +42,8 @@ public record RegisteredCluster(
         @Nullable Monitoring monitoringOrNull,
         @Nullable FailoverPolicy policyOrNull,
         @Nullable Reparent reparentOrNull,
-        FailoverRestrictions restrictions) {
+        FailoverRestrictions restrictions,
+        boolean isWithdrawn) {
 
     /** Whether it fails over automatically; {@link FailoverPolicy#NONE} for an unmonitored cluster. */
     public FailoverPolicy policy() {
@@ -148,7 +152,23 @@ public record RegisteredCluster(
                 monitoringOrNull,
                 policyOrNull,
                 reparentOrNull,
-                restrictions);
+                restrictions,
+                isWithdrawn);
+    }
+
+    RegisteredCluster withWithdrawn(boolean next) {
+        return new RegisteredCluster(
+                alias,
+                name,
+                prefix,
+                master,
+                revision,
+                generation,
+                monitoringOrNull,
+                policyOrNull,
+                reparentOrNull,
+                restrictions,
+                next);
     }
 
     RegisteredCluster withGeneration(long next) {
@@ -162,7 +182,8 @@ public record RegisteredCluster(
                 monitoringOrNull,
                 policyOrNull,
                 reparentOrNull,
-                restrictions);
+                restrictions,
+                isWithdrawn);
     }
 
     /** Null also drops the policy, the last reparent and all pauses; a cooldown stays. */
@@ -177,9 +198,8 @@ public record RegisteredCluster(
                 next,
                 next == null ? null : policyOrNull,
                 next == null ? null : reparentOrNull,
-                next == null
-                        ? FailoverRestrictions.NONE.withCooldownUntil(restrictions.cooldownUntil())
-                        : restrictions);
+                next == null ? FailoverRestrictions.NONE.withCooldownUntil(restrictions.cooldownUntil()) : restrictions,
+                isWithdrawn);
     }
 
     public RegisteredCluster withPolicy(FailoverPolicy next) {
@@ -193,12 +213,23 @@ public record RegisteredCluster(
                 monitoringOrNull,
                 next,
                 reparentOrNull,
-                restrictions);
+                restrictions,
+                isWithdrawn);
     }
 
     RegisteredCluster withReparent(@Nullable Reparent next) {
         return new RegisteredCluster(
-                alias, name, prefix, master, revision, generation, monitoringOrNull, policyOrNull, next, restrictions);
+                alias,
+                name,
+                prefix,
+                master,
+                revision,
+                generation,
+                monitoringOrNull,
+                policyOrNull,
+                next,
+                restrictions,
+                isWithdrawn);
     }
 
     RegisteredCluster withRestrictions(FailoverRestrictions next) {
@@ -212,6 +243,7 @@ public record RegisteredCluster(
                 monitoringOrNull,
                 policyOrNull,
                 reparentOrNull,
-                next);
+                next,
+                isWithdrawn);
     }
 }

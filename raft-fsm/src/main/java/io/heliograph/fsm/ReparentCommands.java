@@ -77,7 +77,7 @@ final class ReparentCommands {
                 by);
         now.clusters().put(cluster);
         return reparent.isFailover() && !reparentOf(cluster).needsHook()
-                ? publisher.blank(now, index, cluster, command.decidedAt())
+                ? publisher.withdraw(now, index, cluster, command.decidedAt(), command.blanksKeys())
                 : new Done(Revision.of(now.epoch(), index), true, List.of());
     }
 
@@ -142,7 +142,7 @@ final class ReparentCommands {
         Reparent next = reparentOf(cluster)
                 .promoting(set.master().address(), set.reason())
                 .with(command.steps());
-        if (next.to().equals(cluster.master().address()) && !now.isBlank(cluster)) {
+        if (next.to().equals(cluster.master().address()) && !cluster.isWithdrawn()) {
             now.clusters().put(cluster.withReparent(next).withRoles(command.roles()));
             return new Done(cluster.revision(), true, List.of());
         }

@@ -88,12 +88,12 @@ public final class ReplicatedState {
     }
 
     /**
-     * Whether the cluster's keys are empty, and its master may have been replaced after the snapshot that this group
-     * was restored from. That holds until a master is published; for keys that this group has emptied itself, only
-     * while it {@link #isPausedByRestore}.
+     * Whether the cluster's master is withdrawn, and may have been replaced after the snapshot that this group
+     * was restored from. That holds until a master is published; for a master that this group has withdrawn itself,
+     * only while it {@link #isPausedByRestore}.
      */
-    public boolean isBlankUntilConfirmed(RegisteredCluster cluster) {
-        return isBlank(cluster)
+    public boolean isWithdrawnUntilConfirmed(RegisteredCluster cluster) {
+        return cluster.isWithdrawn()
                 && desired.inherited(cluster.head())
                         .filter(revision -> revision.equals(cluster.revision()) || isPausedByRestore())
                         .isPresent();
@@ -119,7 +119,7 @@ public final class ReplicatedState {
         tokens = next;
     }
 
-    /** Whether the keys of a cluster are empty, because its master is dead. */
+    /** Whether the keys of a cluster are empty. If so, its master is also withdrawn. */
     public boolean isBlank(RegisteredCluster cluster) {
         return desired.get(cluster.head()).filter(WriteSet::isBlank).isPresent();
     }

@@ -9,7 +9,6 @@ import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.Barrier;
 import io.heliograph.command.Command.BeginGroup;
 import io.heliograph.command.Command.BeginReparent;
-import io.heliograph.command.Command.BlankMaster;
 import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
 import io.heliograph.command.Command.DeleteCluster;
@@ -29,6 +28,7 @@ import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Command.SetRoleState;
 import io.heliograph.command.Command.SubmitMasters;
+import io.heliograph.command.Command.WithdrawMaster;
 import io.heliograph.command.ServerState.Completeness;
 import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.command.ServerState.Replacement;
@@ -153,7 +153,7 @@ final class Commands {
         examples.add(new KeepMaster(
                 new SetMaster("orders", "mysql/master", IPV4, null, true, "newer", 1_700_000_000_000L, 0),
                 Revision.of(1, 2)));
-        examples.add(new BlankMaster("orders", 1_099_511_627_778L, 1_700_000_000_000L));
+        examples.add(new WithdrawMaster("orders", 1_099_511_627_778L, 1_700_000_000_000L, true));
         examples.add(new SubmitMasters(
                 "p", List.of(new AliasedMaster("a", IPV4), new AliasedMaster("b", IPV6)), Long.MAX_VALUE));
         examples.add(new RemoveCluster("orders"));
@@ -166,8 +166,8 @@ final class Commands {
         examples.add(new CreateToken(TOKEN));
         examples.add(new RevokeToken("alice", List.of("sha256$c2FsdA$aGFzaA"), List.of("sha256$c2FsdA$b3RoZXI")));
         examples.add(new RecordNotified(1_099_511_627_778L));
-        examples.add(
-                new BeginReparent("orders", 1_099_511_627_778L, REPARENT, 1_700_000_000_000L, FailoverLimit.DEFAULT));
+        examples.add(new BeginReparent(
+                "orders", 1_099_511_627_778L, REPARENT, 1_700_000_000_000L, FailoverLimit.DEFAULT, true));
         examples.add(new Command.ReleaseFailovers(List.of("orders", "users"), 1_700_000_000_000L));
         examples.add(new Command.RecordLoss("orders", 1_099_511_627_778L, new MeasuredLoss("0-1:8-9", 2, true)));
         examples.add(new PromoteMaster(
@@ -183,7 +183,8 @@ final class Commands {
         examples.add(new SetRoleState("orders", 7, ROLES));
 
         examples.add(new Pause("orders", IPV6.address(), 1_800_000_000_000L, 1_700_000_000_000L, "upgrade"));
-        examples.add(new Command.Batch(List.of(new Command.DeclareCluster("users"), new BlankMaster("orders", 7, 9))));
+        examples.add(new Command.Batch(
+                List.of(new Command.DeclareCluster("users"), new WithdrawMaster("orders", 7, 9, true))));
         examples.add(new Attributed("alice, token", new RemoveCluster("orders")));
         return examples;
     }
@@ -375,9 +376,9 @@ final class Commands {
                                 alias,
                                 revision,
                                 List.of(new KnownServer(server, alias, timeline, timeline, alias, alias)))),
-                BlankMaster.class,
-                Combinators.combine(names(), Arbitraries.longs(), Arbitraries.longs())
-                        .as(BlankMaster::new),
+                WithdrawMaster.class,
+                Combinators.combine(names(), Arbitraries.longs(), Arbitraries.longs(), Arbitraries.of(true, false))
+                        .as(WithdrawMaster::new),
                 SetDetectedMaster.class,
                 Combinators.combine(setMasters(), Arbitraries.longs()).as(SetDetectedMaster::new),
                 KeepMaster.class,

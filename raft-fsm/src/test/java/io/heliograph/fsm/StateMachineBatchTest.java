@@ -93,7 +93,7 @@ class StateMachineBatchTest {
     /** A store would reject the second write, because it has the same revision. */
     @Test
     void when_two_commands_change_one_cluster_then_they_form_no_batch() {
-        List<Command> commands = List.of(new Command.BlankMaster("a", 1, 1), promotion("a"));
+        List<Command> commands = List.of(new Command.WithdrawMaster("a", 1, 1, true), promotion("a"));
 
         assertThatIllegalArgumentException().isThrownBy(() -> new Command.Batch(commands));
     }

@@ -53,7 +53,7 @@ class StateMachineMonitoringTest {
 
     @Test
     void when_a_registered_cluster_is_added_again_then_nothing_changes_even_if_its_keys_are_blank() {
-        m.done(new Command.BlankMaster("orders", revision(), 5));
+        m.done(new Command.WithdrawMaster("orders", revision(), 5, true));
         RegisteredCluster before = cluster();
         for (String master : List.of("db1:3306", "db2:3306")) {
             assertThat(m.done(new Command.AddCluster(Machine.setMaster("orders", master, null, true), null))
@@ -145,7 +145,8 @@ class StateMachineMonitoringTest {
     }
 
     private void blank() {
-        assertThat(m.done(new Command.BlankMaster("orders", revision(), 1)).changed())
+        assertThat(m.done(new Command.WithdrawMaster("orders", revision(), 1, true))
+                        .changed())
                 .isTrue();
         assertThat(values()).hasSize(5).containsOnly("");
         assertThat(cluster().master().address()).isEqualTo(DB1);
@@ -155,7 +156,7 @@ class StateMachineMonitoringTest {
     void when_the_keys_are_blank_then_any_publication_ends_it() {
         long before = revision();
         blank();
-        assertThat(m.done(new Command.BlankMaster("orders", before, 1)).changed())
+        assertThat(m.done(new Command.WithdrawMaster("orders", before, 1, true)).changed())
                 .as("decided before the last change")
                 .isFalse();
         assertThat(m.done(Machine.publish("orders", "db1:3306")).changed()).isTrue();
@@ -178,7 +179,8 @@ class StateMachineMonitoringTest {
         m.done(m.configure("orders", null));
 
         assertThat(values()).startsWith("db1:3306");
-        assertThat(m.done(new Command.BlankMaster("orders", revision(), 1)).changed())
+        assertThat(m.done(new Command.WithdrawMaster("orders", revision(), 1, true))
+                        .changed())
                 .isFalse();
     }
 
@@ -197,7 +199,7 @@ class StateMachineMonitoringTest {
                 .orElseThrow()
                 .revision()
                 .value();
-        m.done(new Command.BlankMaster("shop", revision, 1));
+        m.done(new Command.WithdrawMaster("shop", revision, 1, true));
         m.done(new Command.RemoveCluster("shop"));
 
         assertThat(m.machine.state().clusters().get("shop")).isEmpty();

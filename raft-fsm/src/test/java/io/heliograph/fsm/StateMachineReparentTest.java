@@ -24,6 +24,7 @@ import io.heliograph.command.SemiSync;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
 import io.heliograph.fsm.CommandResult.Reason;
+import io.heliograph.kv.WriteSet;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import java.util.Map;
@@ -263,21 +264,21 @@ class StateMachineReparentTest {
 
     @ParameterizedTest
     @CsvSource({
-        "SWITCHOVER,         DEMOTING,   PROMOTING, db1:3306, db1:3306, false",
-        "SWITCHOVER,         PROMOTING,  DONE,      db2:3306, db2:3306, true",
-        "SWITCHOVER,         REPOINTING, DONE,      db2:3306, db2:3306, false",
-        "MANUAL_FAILOVER,    DEMOTING,   DONE,      db1:3306, '',       true",
-        "MANUAL_FAILOVER,    PROMOTING,  DONE,      db2:3306, db2:3306, true",
-        "MANUAL_FAILOVER,    REPOINTING, DONE,      db2:3306, db2:3306, false",
-        "FORCED_FAILOVER,    DEMOTING,   DONE,      db1:3306, '',       true",
-        "FORCED_FAILOVER,    PROMOTING,  DONE,      db2:3306, db2:3306, true",
-        "FORCED_FAILOVER,    REPOINTING, DONE,      db2:3306, db2:3306, false",
-        "AUTOMATIC_FAILOVER, DEMOTING,   DONE,      db1:3306, '',       true",
-        "AUTOMATIC_FAILOVER, PROMOTING,  DONE,      db2:3306, db2:3306, true",
-        "AUTOMATIC_FAILOVER, REPOINTING, DONE,      db2:3306, db2:3306, false"
+        "SWITCHOVER,         DEMOTING,   PROMOTING, db1:3306, false, false",
+        "SWITCHOVER,         PROMOTING,  DONE,      db2:3306, false, true",
+        "SWITCHOVER,         REPOINTING, DONE,      db2:3306, false, false",
+        "MANUAL_FAILOVER,    DEMOTING,   DONE,      db1:3306, true,  true",
+        "MANUAL_FAILOVER,    PROMOTING,  DONE,      db2:3306, false, true",
+        "MANUAL_FAILOVER,    REPOINTING, DONE,      db2:3306, false, false",
+        "FORCED_FAILOVER,    DEMOTING,   DONE,      db1:3306, true,  true",
+        "FORCED_FAILOVER,    PROMOTING,  DONE,      db2:3306, false, true",
+        "FORCED_FAILOVER,    REPOINTING, DONE,      db2:3306, false, false",
+        "AUTOMATIC_FAILOVER, DEMOTING,   DONE,      db1:3306, true,  true",
+        "AUTOMATIC_FAILOVER, PROMOTING,  DONE,      db2:3306, false, true",
+        "AUTOMATIC_FAILOVER, REPOINTING, DONE,      db2:3306, false, false"
     })
     void when_the_operator_aborts_then_only_a_demoting_switchover_rolls_back(
-            Kind kind, Phase phase, Phase after, String master, String key, boolean startsCooldown) {
+            Kind kind, Phase phase, Phase after, String master, boolean isWithdrawn, boolean startsCooldown) {
         enableAutomaticFailover();
         runUntil(kind, phase);
 
@@ -285,7 +286,8 @@ class StateMachineReparentTest {
 
         assertThat(reparent().phase()).isEqualTo(after);
         assertThat(reparent().to()).isEqualTo(cluster().master().address()).hasToString(master);
-        assertThat(m.value("mysql/master/orders")).isEqualTo(key);
+        assertThat(m.value("mysql/master/orders")).isEqualTo(master);
+        assertThat(cluster().isWithdrawn()).isEqualTo(isWithdrawn);
         assertThat(cluster().restrictions().cooldownUntil() == 2000 + 3_600_000).isEqualTo(startsCooldown);
         assertThat(reparent().timeline()).endsWith(Step.of(2000, Step.Event.ABORTED_BY_CALLER, "bob"));
         assertThat(promote(reparent().id(), "db2:3306")).isFalse();
@@ -525,7 +527,47 @@ class StateMachineReparentTest {
     }
 
     @Test
-    void when_a_failover_begins_then_the_keys_are_blank_until_the_promotion() {
+    void when_a_failover_begins_then_the_master_is_withdrawn_with_a_new_revision_and_the_same_keys() {
+        WriteSet before = m.machine.state().desired().get(cluster().head()).orElseThrow();
+
+        begin(true);
+
+        assertThat(cluster().isWithdrawn()).isTrue();
+        assertThat(cluster().revision()).isGreaterThan(before.revision());
+        assertThat(m.machine.state().desired().get(cluster().head()))
+                .contains(before.withRevision(cluster().revision()));
+        assertThat(promote(reparent().id(), "db1:3306")).as("it is back").isTrue();
+        assertThat(cluster().isWithdrawn()).isFalse();
+    }
+
+    @Test
+    void when_a_master_is_withdrawn_then_that_outlasts_a_submit_and_a_snapshot_but_not_a_publication() {
+        begin(true);
+
+        m.done(new Command.SubmitMasters(
+                Machine.PREFIX,
+                List.of(new Command.AliasedMaster("orders", cluster().master())),
+                6));
+        m.machine.restore(m.machine.snapshot());
+        assertThat(cluster().isWithdrawn()).isTrue();
+
+        m.done(Machine.publish("orders", "db1:3306"));
+        assertThat(cluster().isWithdrawn()).isFalse();
+    }
+
+    @Test
+    void when_a_cluster_is_no_longer_monitored_then_its_withdrawn_master_is_published_again() {
+        begin(true);
+
+        m.done(m.configure("orders", null));
+
+        assertThat(cluster().isWithdrawn()).isFalse();
+    }
+
+    @Test
+    void when_a_failover_blanks_the_keys_then_a_second_failover_leaves_them_blank_until_the_promotion() {
+        m.done(new BeginReparent(
+                "orders", cluster().revision().value(), reparent(Kind.MANUAL_FAILOVER), 5, null, true));
         begin(true);
         assertThat(m.value("mysql/master/orders")).isEmpty();
 
@@ -549,7 +591,8 @@ class StateMachineReparentTest {
         assertThat(m.done(new Command.SetDetectedMaster(Machine.publish("orders", "db2:3306"), revision))
                         .changed())
                 .isFalse();
-        assertThat(m.done(new Command.BlankMaster("orders", revision, 1)).changed())
+        assertThat(m.done(new Command.WithdrawMaster("orders", revision, 1, true))
+                        .changed())
                 .isFalse();
     }
 
@@ -701,14 +744,14 @@ class StateMachineReparentTest {
     }
 
     @Test
-    void when_a_hook_may_veto_a_failover_then_the_keys_are_blanked_only_by_a_later_command() {
+    void when_a_hook_may_veto_a_failover_then_the_master_is_withdrawn_only_by_a_later_command() {
         Reparent failover = reparent(Kind.MANUAL_FAILOVER).with(Reparent.Fact.NEEDS_PRE_FAILOVER);
         m.done(new BeginReparent("orders", cluster().revision().value(), failover, 5));
-        assertThat(m.machine.state().isBlank(cluster())).isFalse();
+        assertThat(cluster().isWithdrawn()).isFalse();
 
-        m.done(new Command.BlankMaster("orders", cluster().revision().value(), 6));
+        m.done(new Command.WithdrawMaster("orders", cluster().revision().value(), 6, false));
 
-        assertThat(m.machine.state().isBlank(cluster())).isTrue();
+        assertThat(cluster().isWithdrawn()).isTrue();
         assertThat(cluster().isDemoting()).isTrue();
     }
 
@@ -735,7 +778,7 @@ class StateMachineReparentTest {
         long revision =
                 m.machine.state().clusters().get(alias).orElseThrow().revision().value();
         Reparent failover = reparent(Kind.AUTOMATIC_FAILOVER).with(Reparent.Fact.NEEDS_PRE_FAILOVER);
-        return m.apply(new BeginReparent(alias, revision, failover, time, new FailoverLimit(2, 100)))
+        return m.apply(new BeginReparent(alias, revision, failover, time, new FailoverLimit(2, 100), false))
                 instanceof CommandResult.Done;
     }
 

@@ -145,7 +145,8 @@ public record Declaration(
                         wanted.timing(),
                         false),
                 null,
-                FailoverRestrictions.NONE);
+                FailoverRestrictions.NONE,
+                false);
     }
 
     /**

@@ -5,7 +5,6 @@ import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
-import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 
 /**
@@ -16,9 +15,9 @@ import io.heliograph.net.HostPort;
 public record ReportedPromotion(LiveController controller, String alias, HostPort master, long generation) {
 
     /** Whether the named master is published, or the generation is out of date. */
-    public boolean isSettled(ReplicatedState state, RegisteredCluster cluster) {
+    public boolean isSettled(RegisteredCluster cluster) {
         boolean isPublished = cluster.master().address().equals(controller.canonical(alias, master))
-                && !state.isBlank(cluster)
+                && !cluster.isWithdrawn()
                 && controller
                         .status(alias)
                         .filter(status -> status.has(Condition.DATA_CHANGED))

@@ -66,13 +66,19 @@ final class AbortCommand extends ClientCommand {
                 : "no " + rebuild + " is running";
     }
 
+    private static String publication(JsonNode response) {
+        if (response.path("blank").asBoolean()) {
+            return "; the keys are empty";
+        }
+        return response.path("withdrawn").asBoolean() ? " is withdrawn, but the keys still name it" : " is published";
+    }
+
     private void printReparent(JsonNode response) {
         printLine(
                 response.path("aborted").asBoolean()
                         ? response.at("/lastOperation/kind").asText("operation") + " of " + alias + " aborted"
                         : "no switchover or failover of " + alias + " is running");
-        printLine("master " + response.path("master").asText()
-                + (response.path("blank").asBoolean() ? "; the keys are empty" : " is published"));
+        printLine("master " + response.path("master").asText() + publication(response));
         if (response.hasNonNull("cooldownUntil")) {
             printLine("automatic failover is " + (response.path("cooldownBegan").asBoolean() ? "now" : "still")
                     + " in cooldown until " + response.path("cooldownUntil").asText()

@@ -74,8 +74,9 @@ final class ClusterCommand {
                     ? ""
                     : name + (more > 0 ? " (and " + more + " more)" : "") + ": "
                             + cluster.path("message").asText();
-            String keys = cluster.path("blank").asBoolean() ? "keys are empty" : "";
-            return condition + (condition.isEmpty() || keys.isEmpty() ? "" : "; ") + keys;
+            String withdrawal = cluster.path("withdrawn").asBoolean() ? "master is withdrawn" : "";
+            withdrawal += cluster.path("blank").asBoolean() ? ", and its keys are empty" : "";
+            return condition + (condition.isEmpty() || withdrawal.isEmpty() ? "" : "; ") + withdrawal;
         }
     }
 

@@ -42,6 +42,8 @@ final class ClusterShowCommand extends ClientCommand {
         problems.forEach(each -> ProblemText.lines(each, api).forEach(this::printLine));
         if (cluster.path("blank").asBoolean()) {
             printLine("the keys are empty until a master is published");
+        } else if (cluster.path("withdrawn").asBoolean()) {
+            printLine("the master is withdrawn, but the keys name it until a master is published");
         }
         ClusterText.settings(cluster).forEach(this::printLine);
         if (isMonitored) {

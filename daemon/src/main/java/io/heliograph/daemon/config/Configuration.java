@@ -284,7 +284,9 @@ public record Configuration(
      * @param interval How often the node probes each replica. A value above `8s` counts as `8s`. Masters are always
      *     probed every second, or every three seconds if there are hundreds.
      * @param blankAfter When a [master has been dead](topology.md#a-dead-master) for this long, the nodes empty its
-     *     keys, so that proxies stop routing to it. By default, a dead master stays published.
+     *     keys, so that proxies stop routing to it. If this is set, an asynchronous failover also
+     *     [empties the keys at its start](../how-to/fencing.md#empty-the-keys). By default, the keys name a dead master
+     *     until another master is published. The value on the current leader applies.
      * @param failoverLimit How many automatic failovers that may lose data can start within `failover-limit-period`,
      *     across all clusters. [Further failovers wait](../runbooks/failover-limit.md). The value on the current leader
      *     applies.

@@ -12,7 +12,6 @@ import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.fsm.RegisteredCluster;
-import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -26,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * Judges one cluster, as this node sees it.
  *
  * @param dataCentres of the servers for which the operator has declared one
- * @param isBlank whether its keys are empty
+ * @param isWithdrawn see {@link RegisteredCluster#isWithdrawn}
  * @param isAutomatic whether automatic failover is on, even if paused
  * @param status null if it is not monitored
  */
@@ -34,18 +33,18 @@ public record ClusterReport(
         String alias,
         Master master,
         Map<HostPort, String> dataCentres,
-        boolean isBlank,
+        boolean isWithdrawn,
         boolean isAutomatic,
         @Nullable ClusterStatus status) {
 
-    private static final String BLANK = "its keys are empty until a master is published";
+    private static final String WITHDRAWN = "its master is withdrawn, and no master has been published since";
 
-    public static ClusterReport of(RegisteredCluster cluster, ReplicatedState state, LiveController controller) {
+    public static ClusterReport of(RegisteredCluster cluster, LiveController controller) {
         return new ClusterReport(
                 cluster.alias(),
                 cluster.master(),
                 cluster.monitoring().map(each -> each.placement().dataCentres()).orElse(Map.of()),
-                state.isBlank(cluster),
+                cluster.isWithdrawn(),
                 cluster.policy().isAutomatic(),
                 controller.status(cluster.alias()).orElse(null));
     }
@@ -73,10 +72,10 @@ public record ClusterReport(
     private List<ActiveCondition> conditions() {
         List<ActiveCondition> all = new ArrayList<>(status == null ? List.of() : status.conditions());
         all.removeIf(each -> each.severity() == Severity.OK);
-        if (isBlank && all.stream().noneMatch(each -> each.severity() == Severity.CRITICAL)) {
+        if (isWithdrawn && all.stream().noneMatch(each -> each.severity() == Severity.CRITICAL)) {
             all.add(ActiveCondition.of(
                     Condition.DEAD_MASTER,
-                    BLANK,
+                    WITHDRAWN,
                     all.stream()
                             .min(Comparator.comparing(ActiveCondition::impact))
                             .map(ActiveCondition::remedy)

@@ -111,7 +111,7 @@ public final class HealthCollector {
         ReplicatedState state = node.machine().state();
         return node.caughtUp().getAsBoolean()
                 ? state.clusters().all().stream()
-                        .map(cluster -> ClusterReport.of(cluster, state, controller))
+                        .map(cluster -> ClusterReport.of(cluster, controller))
                         .toList()
                 : List.of();
     }

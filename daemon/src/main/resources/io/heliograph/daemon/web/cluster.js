@@ -163,9 +163,9 @@ function rebuild(alias, each, denied) {
   </section>`;
 }
 
-function conditions({ blank, severity, problems }) {
-  const emptyKeys = blank ? html`<p>The keys are empty until a master is published.</p>` : nothing;
-  return problems.length ? html`<section id="condition" class="problems ${severity}" role="status">${problems.map(healthProblem)} ${emptyKeys}</section>` : nothing;
+function conditions({ withdrawn, blank, severity, problems }) {
+  const withdrawal = withdrawn ? html`<p>The master is withdrawn. The keys ${blank ? "are empty" : "still name it"} until a master is published.</p>` : nothing;
+  return problems.length ? html`<section id="condition" class="problems ${severity}" role="status">${problems.map(healthProblem)} ${withdrawal}</section>` : nothing;
 }
 
 function keys(cluster, row) {

@@ -140,13 +140,13 @@ class ClusterCommandsTest {
                 json(
                         """
                 [{'alias':'a','master':'db1:1','revision':1,'severity':'critical','condition':'dead-master','message':'no response',
-                  'readiness':{'blockers':[{'name':'cooldown'}]},'blank':true,'monitoring':{'autoFailover':true,'cooldownUntil':'T1'}},
+                  'readiness':{'blockers':[{'name':'cooldown'}]},'withdrawn':true,'blank':true,'monitoring':{'autoFailover':true,'cooldownUntil':'T1'}},
                  {'alias':'b','master':'db2:1','revision':2,'severity':'ok','condition':'none','message':'fine','readiness':{'candidate':'db4:1'},%s}]"""
                                 .formatted(MONITORING)));
         run("cluster list")
                 .expectDone(
                         "ALIAS  MASTER  REVISION  AUTO-FAILOVER  READINESS          STATE     CONDITION",
-                        "a      db1:1   1         cooldown       blocked: cooldown  critical  dead-master: no response; keys are empty",
+                        "a      db1:1   1         cooldown       blocked: cooldown  critical  dead-master: no response; master is withdrawn, and its keys are empty",
                         "b      db2:1   2         on             ready: db4:1       ok");
     }
 

@@ -125,13 +125,34 @@ class NewerMastersTest {
         ClusterSettings monitored = new ClusterSettings(
                 Monitoring.Kind.MYSQL, List.of(orders().master().address(), HostPort.parse("db2:3306")));
         restored.apply(new Command.ConfigureCluster("orders", orders().master().address(), null, monitored));
-        restored.apply(new Command.BlankMaster("orders", orders().revision().value(), 0));
+        restored.apply(new Command.WithdrawMaster("orders", orders().revision().value(), 0, true));
         assertThat(state().isBlank(orders())).isTrue();
 
         join("consul", store, KeyLayout.CLASSIC);
 
         assertThat(masters(store)).containsOnly("db2:3306");
         assertThat(state().isBlank(orders())).isFalse();
+    }
+
+    @Test
+    void when_a_store_has_a_newer_revision_of_the_withdrawn_master_then_that_does_not_confirm_it() {
+        HostPort db1 = orders().master().address();
+        ClusterSettings monitored = new ClusterSettings(Monitoring.Kind.MYSQL, List.of(db1, HostPort.parse("db2:3306")));
+        old.apply(new Command.ConfigureCluster("orders", db1, null, monitored));
+        withdrawInOldGroup();
+        restored.machine().restore(old.machine().snapshotOfNextEpoch(9, 0, List.of()));
+        restored.apply(new Command.BeginGroup(3, 9));
+        withdrawInOldGroup();
+
+        join("consul", store(KeyLayout.CLASSIC), KeyLayout.CLASSIC);
+
+        assertThat(orders().revision()).isEqualTo(old.writeSets().get(HEAD).revision());
+        assertThat(state().isWithdrawnUntilConfirmed(orders())).isTrue();
+    }
+
+    private void withdrawInOldGroup() {
+        long revision = old.writeSets().get(HEAD).revision().value();
+        old.apply(new Command.WithdrawMaster("orders", revision, 0, false));
     }
 
     @Test

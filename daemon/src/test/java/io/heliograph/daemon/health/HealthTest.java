@@ -45,8 +45,8 @@ class HealthTest {
         return cluster;
     }
 
-    private void addUnmonitored(String ipv4, boolean isBlank) {
-        clusters.add(new ClusterReport("users", new Master(DB1, ipv4, ""), Map.of(), isBlank, false, null));
+    private void addUnmonitored(String ipv4, boolean isWithdrawn) {
+        clusters.add(new ClusterReport("users", new Master(DB1, ipv4, ""), Map.of(), isWithdrawn, false, null));
     }
 
     private static Readiness blockedBy(Blocker.Kind kind) {
@@ -89,7 +89,7 @@ class HealthTest {
     }
 
     @Test
-    void when_the_keys_are_empty_then_the_cluster_has_no_working_master() {
+    void when_the_master_is_withdrawn_then_the_cluster_has_no_working_master() {
         addUnmonitored("10.0.0.1", true);
 
         expect("CRITICAL users dead-master");

@@ -68,7 +68,7 @@ class FailoverDecisionsIT extends ReparentFixture {
     private void awaitMaster(int server) {
         await("the master").atMost(SOON).ignoreExceptions().untilAsserted(() -> assertThat(master() == server
                         && isWritable(server)
-                        && !topology().path("blank").asBoolean())
+                        && !topology().path("withdrawn").asBoolean())
                 .as(() -> topology() + group.awaitLeader().lastLines())
                 .isTrue());
     }

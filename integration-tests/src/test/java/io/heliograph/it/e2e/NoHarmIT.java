@@ -99,7 +99,7 @@ class NoHarmIT {
         expectNoHarm("the nodes reach only the stopped replica");
         eventually(
                 () -> assertThat(topology("orders").path("condition").asText()).isEqualTo("unreachable-master"));
-        assertThat(topology("orders").path("blank").asBoolean()).isFalse();
+        assertThat(topology("orders").path("withdrawn").asBoolean()).isFalse();
         assertThat(topology("orders").has("lastOperation")).isFalse();
     }
 
@@ -143,7 +143,7 @@ class NoHarmIT {
         await("the keys of users")
                 .during(FAULT.dividedBy(2))
                 .atMost(SOON)
-                .until(() -> !topology("users").path("blank").asBoolean()
+                .until(() -> !topology("users").path("withdrawn").asBoolean()
                         && !topology("users").has("lastOperation"));
         heliograph(
                 worstProblem().at("/remedy/lastResort/command").asText().substring("heliograph ".length()) + " --yes");

@@ -173,11 +173,11 @@ class PageActionsIT extends ReparentFixture {
 
             page.awaitText("#operation", "Running failover: demoting", "blocked");
             page.awaitText(server(1), "unreachable");
-            page.awaitText("#condition", "The keys are empty");
+            page.awaitText("#condition", "The master is withdrawn");
             page.inspect("cluster-failover");
             page.press("Abort…");
             page.awaitText(
-                    "#plan", "would end before it has made a master writable", "keys would stay empty", "cooldown");
+                    "#plan", "would end before it has made a master writable", "keys would still name", "cooldown");
             page.type("reason", "too slow");
             abortAndAwaitNextFailover();
             page.press("//dialog", "Abort");

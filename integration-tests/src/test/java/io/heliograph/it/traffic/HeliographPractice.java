@@ -471,7 +471,7 @@ final class HeliographPractice implements Practice {
                 .count();
         return topology.path("master").asText().equals(master.database().address())
                 && topology.path("condition").asText().equals("none")
-                && !topology.path("blank").asBoolean()
+                && !topology.path("withdrawn").asBoolean()
                 && eligible == centres.size() - 1;
     }
 

@@ -381,7 +381,8 @@ final class ClusterController {
                     .setHasPrivilegedUsers(
                             !observer.inspections(cluster).privilegedUsers().isEmpty());
             current.attempt().setObservations(observer.observations(cluster));
-            HostPort old = Objects.requireNonNull(cluster.reparentOrNull()).from();
+            Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
+            HostPort old = reparent.from();
             current.attempt()
                     .setAddressesOfOldMaster(cluster.servers().stream()
                             .filter(server -> names.canonical(server).equals(old))
@@ -396,6 +397,7 @@ final class ClusterController {
                     observer.detector(cluster).startOfBlockedWrites(),
                     context.state(),
                     observer.detector(cluster).isMasterDead(),
+                    blanksKeys(cluster, reparent),
                     context.now()));
             return;
         }
@@ -426,8 +428,20 @@ final class ClusterController {
                 cluster.revision().value(),
                 begun,
                 context.now().millis(),
-                isMasterDead ? settings.failoverLimit() : null);
+                isMasterDead ? settings.failoverLimit() : null,
+                blanksKeys(cluster, begun));
         loop.await(new Call.Commit(command), done -> {}, Duration.ZERO);
+    }
+
+    /**
+     * Whether a failover empties the keys at its start, as a partial fence. That helps only if the old master may be
+     * writable, and can commit without ACKs.
+     */
+    private boolean blanksKeys(RegisteredCluster cluster, Reparent failover) {
+        boolean needsAcks = cluster.policy().isLossless()
+                ? cluster.roles().isProtected()
+                : failover.semiSync().requiredAcks() > 0;
+        return !settings.blankAfter().isZero() && !needsAcks && !failover.has(Fact.REPROMOTION);
     }
 
     private boolean isOnAnyNode(Hook hook) {

@@ -161,10 +161,10 @@ final class Execution {
                         done -> {},
                         Duration.ZERO);
                 return;
-            } else if (action instanceof Action.BlankKeys) {
-                Command blank = new Command.BlankMaster(
-                        alias, cluster.revision().value(), context.now().millis());
-                loop.await(new Call.Commit(blank), done -> {}, Duration.ZERO);
+            } else if (action instanceof Action.WithdrawMaster withdraw) {
+                Command command = new Command.WithdrawMaster(
+                        alias, cluster.revision().value(), context.now().millis(), withdraw.blanksKeys());
+                loop.await(new Call.Commit(command), done -> {}, Duration.ZERO);
                 return;
             } else if (action instanceof Action.RunHook run) {
                 if (run.hook() == Hook.PRE_PROMOTE && fencing.isEmpty()) {

@@ -150,7 +150,7 @@ final class Monitor {
         private @Nullable Moment incompleteSince = context.moment();
 
         private Streak masterDead = new Streak();
-        /** The start of the last {@link #masterDead}; outlasts the blanking of the keys. */
+        /** The start of the last {@link #masterDead}; outlasts the withdrawal of the master. */
         private @Nullable Moment lostAt;
         /** Servers that hooks have reported as promoted. */
         private Set<HostPort> reported = Set.of();
@@ -448,14 +448,17 @@ final class Monitor {
                     progress.hadQuorum || probes.isOverloaded() || awaitsProbes
                             ? progress.diagnosis.withoutProposal()
                             : Diagnosis.of(cluster, Condition.NO_QUORUM));
-        } else if (context.state().isBlank(cluster)
+        } else if (cluster.isWithdrawn()
                 && revisionMillis < MAX_SETTLING.toMillis()
                 && isUnprobed(cluster.master().address(), view)) {
-            return; // blanking the keys has discarded the probes, but has not ended the condition
+            return; // the withdrawal has discarded the probes, but has not ended the condition
         } else {
             boolean areProbesLate = lacksFreshResults(view, reports, freshMillis);
             isMasterDead = decide(progress, round.with(view), areProbesLate).condition() == Condition.DEAD_MASTER;
             progress.set(progress.transitions.addTo(progress.diagnosis, round.with(view), reports));
+        }
+        if (isBlankingOverdue(progress)) {
+            blank(progress, "its failover has published no master");
         }
         progress.hadQuorum = view != null;
         Duration silence = isMasterDead && view != null
@@ -572,10 +575,10 @@ final class Monitor {
                     proposal + " is a replaced master, and still accepts writes",
                     proposal);
         }
-        if (context.state().isBlank(cluster) && detection.newMaster().isEmpty()) {
+        if (cluster.isWithdrawn() && detection.newMaster().isEmpty()) {
             boolean isBack = isMasterBack(progress, detection.condition(), before, view);
             boolean isReportedByHook = progress.reported.contains(master);
-            if (context.state().isBlankUntilConfirmed(cluster)
+            if (context.state().isWithdrawnUntilConfirmed(cluster)
                     && !isReportedByHook
                     && (isBack || view.isReachable(master))
                     && detection.condition() != Condition.DATA_CHANGED) {
@@ -610,7 +613,7 @@ final class Monitor {
     }
 
     /**
-     * Whether a master whose keys are blank has returned, and no other server was promoted meanwhile.
+     * Whether a withdrawn master has returned, and no other server was promoted meanwhile.
      *
      * @param known the known servers when the master was lost
      */
@@ -644,7 +647,7 @@ final class Monitor {
             Sample<ClusterView> round) {
         ClusterView view = round.value();
         HostPort master = progress.cluster.master().address();
-        boolean isBlank = context.state().isBlank(progress.cluster);
+        boolean isWithdrawn = progress.cluster.isWithdrawn();
         boolean isDead = KnownServers.isMasterDead(master, known, view);
         progress.isRemembered &= isDead;
         HostPort proposal = progress.diagnosis.detection().masterOrNull();
@@ -656,7 +659,7 @@ final class Monitor {
             }
             return;
         }
-        if (!isBlank && !blankAfter.isZero()) {
+        if (!isWithdrawn && !blankAfter.isZero()) {
             boolean wasDead = progress.masterDead.holds();
 
             progress.masterDead.observe(
@@ -665,11 +668,11 @@ final class Monitor {
                             && new Witnesses(progress.cluster, view).allowBlanking());
             progress.lostAt = !wasDead && progress.masterDead.holds() ? round.received() : progress.lostAt;
         }
-        if (!isBlank && progress.masterDead.heldFor(blankAfter) && !context.isHeldByLimit(progress.cluster)) {
-            blank(progress);
+        if (!isWithdrawn && progress.masterDead.heldFor(blankAfter) && !context.isHeldByLimit(progress.cluster)) {
+            blank(progress, "its master is dead");
         } else if (isDead && !progress.isRemembered) {
             remember(progress, KnownServers.remembered(known, view), true);
-        } else if (!(isBlank && view.get(master).writable()) && KnownServers.mustRemember(known, before)) {
+        } else if (!(isWithdrawn && view.get(master).writable()) && KnownServers.mustRemember(known, before)) {
             remember(progress, known, false);
         }
     }
@@ -694,11 +697,25 @@ final class Monitor {
                                 : "Promotion in " + alias + " detected: " + master + " replaces " + old));
     }
 
-    private void blank(Progress progress) {
+    /** Whether a stalled or aborted failover has left a withdrawn master in the keys for {@link #blankAfter}. */
+    private boolean isBlankingOverdue(Progress progress) {
+        RegisteredCluster cluster = progress.cluster;
+        return context.isLeader()
+                && !blankAfter.isZero()
+                && cluster.isWithdrawn()
+                && !context.state().isBlank(cluster)
+                && !context.isWithin(blankAfter, progress.revisedAt)
+                && !progress.isCommitting
+                && !progress.hasProposal()
+                // a new revision would end the wait for the operator's confirmation
+                && !context.state().isWithdrawnUntilConfirmed(cluster);
+    }
+
+    private void blank(Progress progress, String cause) {
         String alias = progress.cluster.alias();
-        Command blank = new Command.BlankMaster(
-                alias, progress.cluster.revision().value(), context.now().millis());
-        commit(progress, blank, () -> context.log(Level.WARN, "Keys of " + alias + " blanked: its master is dead"));
+        Command blank = new Command.WithdrawMaster(
+                alias, progress.cluster.revision().value(), context.now().millis(), true);
+        commit(progress, blank, () -> context.log(Level.WARN, "Keys of " + alias + " blanked: " + cause));
     }
 
     /**

@@ -37,7 +37,7 @@ final class News {
     record Version(long number, boolean isSteady) {}
 
     /** What the replicated state says about the cluster. */
-    private record Logged(RegisteredCluster cluster, long pausedUntil, long expiryMillis, boolean isBlank) {}
+    private record Logged(RegisteredCluster cluster, long pausedUntil, long expiryMillis) {}
 
     private @Nullable Logged logged;
     private Map<HostPort, ProbeResult> probes = Map.of();
@@ -51,11 +51,8 @@ final class News {
      * @param report this node's last probe of each server
      */
     Version observe(ReplicatedState state, RegisteredCluster cluster, Map<HostPort, ProbeResult> report, Now now) {
-        Logged current = new Logged(
-                cluster,
-                state.pausedUntil(),
-                nextExpiry(cluster, state.pausedUntil(), now.millis()),
-                state.isBlank(cluster));
+        Logged current =
+                new Logged(cluster, state.pausedUntil(), nextExpiry(cluster, state.pausedUntil(), now.millis()));
         if (expiresAt == null
                 || now.monotonic().isAfter(expiresAt)
                 || !current.equals(logged)

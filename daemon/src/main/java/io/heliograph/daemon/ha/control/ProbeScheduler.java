@@ -874,9 +874,9 @@ final class ProbeScheduler implements ClusterController.Probes {
     private Difference compare(Cluster tracked) {
         RegisteredCluster cluster = tracked.registered;
         Map<HostPort, ProbeResult> report = report(cluster.alias());
-        boolean isBlank = context.state().isBlank(cluster);
-        if (isBlank || report.isEmpty()) {
-            return new Difference(isBlank, isBlank);
+        boolean isWithdrawn = cluster.isWithdrawn();
+        if (isWithdrawn || report.isEmpty()) {
+            return new Difference(isWithdrawn, isWithdrawn);
         }
         long freshMillis = Math.max(
                 ClusterView.FRESH.toMillis(),

@@ -43,7 +43,7 @@ public final class ConditionText {
             case STANDBY_CLUSTER -> "the master is read-only, and replicates from another cluster";
             case MASTER_READ_ONLY -> "the master is read-only, and no other server is writable";
             case SPLIT_BRAIN -> "a second server is writable, and does not replicate from the master";
-            case UNCONFIRMED_MASTER -> "the last published master is back, but the keys stay empty, because the restored group may have missed a failover";
+            case UNCONFIRMED_MASTER -> "the last published master is back, but stays withdrawn, because the restored group may have missed a failover";
             case REPLICATION_STOPPED -> "no replica is replicating from the master, so there is no candidate for a failover";
             case NO_QUORUM -> "no majority of the nodes is monitoring the servers";
             default -> "the cluster " + condition.title();

@@ -107,7 +107,7 @@ public record DryRunText(long now) {
         }
         List<RegisteredCluster> critical = automatic.stream()
                 .filter(each -> each.isChangingMaster()
-                        || state.isBlank(each)
+                        || each.isWithdrawn()
                         || statusOf.apply(each.alias())
                                 .filter(status -> status.worst().severity() == Severity.CRITICAL)
                                 .isPresent())
@@ -148,7 +148,7 @@ public record DryRunText(long now) {
                             + " would end before it has made a master writable. The servers would stay as they are. "
                             + (forecast.dryRun().after().isBlank(after)
                                     ? "The keys would stay empty"
-                                    : master + " would stay published"));
+                                    : "The keys would still name " + master));
         }
         return new Effect(
                 Severity.WARNING,

@@ -40,7 +40,7 @@ public sealed interface Action {
     /** Asks for another round soon, because something is about to change. */
     record Poll() implements Action {}
 
-    /** Asks every node to make the old master read-only, and whether its stores have blanked the keys. */
+    /** Asks every node to make the old master read-only, and whether its stores have received the withdrawal. */
     record FenceThroughPeers() implements Action {}
 
     /** Reads the scheduled events that the operator had disabled on the old master. */
@@ -63,8 +63,12 @@ public sealed interface Action {
     /** Commits {@link Reparent.Fact#UNDER_WAY}, which fails if a pause has come first. */
     record MarkUnderWay() implements Action {}
 
-    /** Empties the keys, which a failover postpones while a hook may veto it. */
-    record BlankKeys() implements Action {}
+    /**
+     * Withdraws the old master, which a failover postpones while a hook may veto it.
+     *
+     * @param blanksKeys whether to empty its keys
+     */
+    record WithdrawMaster(boolean blanksKeys) implements Action {}
 
     /** Inspects the recipient or a donor of a rebuild, unless that read is running. */
     record ReadCopyFacts(HostPort server) implements Action {}

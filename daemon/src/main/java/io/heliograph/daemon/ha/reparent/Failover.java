@@ -88,6 +88,8 @@ final class Failover {
 
     private List<Action> nextPhase() {
         return Action.firstOf(
+                // any node can begin a manual failover, but only the leader decides whether the keys are emptied
+                () -> cluster.isWithdrawn() ? withdrawMaster() : List.of(),
                 () -> awaitBlockers(Blocker.Kind.SPLIT_BRAIN::equals),
                 this::awaitMasterOfRepromotion,
                 // a master that is back may stay, and then no hook runs
@@ -133,7 +135,7 @@ final class Failover {
                 && round.attempt().errorOf(master).isEmpty();
     }
 
-    /** The hooks that precede the replacement of the master. If one fails, the keys stay. */
+    /** The hooks that precede the replacement of the master. If one fails, the master is not withdrawn. */
     private List<Action> runHooks(boolean needsFence) {
         Hooks hooks = round.attempt().hooks();
         HostPort provisional = !reparent.to().equals(master) ? reparent.to() : plan.candidate();
@@ -147,7 +149,12 @@ final class Failover {
                 () -> fence.isEmpty() || !isAutomatic() ? List.of() : ifStillDue(awaitBlockers(any -> true)),
                 () -> ifStillDue(markUnderWay()),
                 () -> ifStillDue(fence),
-                () -> round.state().isBlank(cluster) ? List.of() : List.of(new Action.BlankKeys()));
+                this::withdrawMaster);
+    }
+
+    private List<Action> withdrawMaster() {
+        boolean isDone = round.blanksKeys() ? round.state().isBlank(cluster) : cluster.isWithdrawn();
+        return isDone ? List.of() : List.of(new Action.WithdrawMaster(round.blanksKeys()));
     }
 
     private List<Action> markUnderWay() {

@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param loss what is known about the last writes of the old master
  * @param startOfBlockedWrites null unless the writes of the published master were blocked when it was last writable
  * @param isMasterDead whether the last monitoring round of the nodes has found the published master dead
+ * @param blanksKeys whether this leader empties the keys when the failover withdraws the old master
  */
 public record Round(
         RegisteredCluster cluster,
@@ -50,6 +51,7 @@ public record Round(
         @Nullable Step startOfBlockedWrites,
         ReplicatedState state,
         boolean isMasterDead,
+        boolean blanksKeys,
         Now now) {
 
     /** An applier that has applied nothing of its relay log for this long counts as blocked. */
@@ -167,7 +169,7 @@ public record Round(
         } else if (reparent().isFailover() && !isReachable(old) && !probes.isReachable(old)) {
             return Optional.of(loss.startOfOutage(old, now.millis()));
         }
-        return state.isBlank(cluster) || (isReachable(old) && !at(old).writable())
+        return cluster.isWithdrawn() || (isReachable(old) && !at(old).writable())
                 ? Optional.of(step(Step.Type.WRITES_ALREADY_STOPPED, TimelineText.outageFound(old)))
                 : Optional.empty();
     }

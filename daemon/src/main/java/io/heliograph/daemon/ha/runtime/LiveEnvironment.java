@@ -366,7 +366,7 @@ final class LiveEnvironment implements AutoCloseable {
                 .get(fence.alias())
                 .flatMap(cluster -> undelivered.apply(cluster).stream()
                         .findFirst()
-                        .map(store -> "the store " + store + " of " + self + " still names "
+                        .map(store -> "the store " + store + " of " + self + " has not received the withdrawal of "
                                 + cluster.master().address()))
                 .orElse("");
     }

@@ -69,6 +69,7 @@ public record AbortApi(
             String alias,
             boolean aborted,
             HostPort master,
+            boolean withdrawn,
             boolean blank,
             boolean cooldownBegan,
             @Nullable Instant cooldownUntil,
@@ -128,16 +129,16 @@ public record AbortApi(
         }
         RegisteredCluster cluster = node.cluster(alias);
         Map<HostPort, ProbeResult> probes = probe(cluster);
-        boolean isBlank = node.state().isBlank(cluster);
         long cooldownUntil = after.restrictions().cooldownUntil();
         return ApiResponse.ok(new Aborted(
                 alias,
                 committed.changed(),
                 cluster.master().address(),
-                isBlank,
+                cluster.isWithdrawn(),
+                node.state().isBlank(cluster),
                 cooldownUntil > before.restrictions().cooldownUntil(),
                 ClusterJson.deadline(cooldownUntil),
-                ProblemJson.listOf(ClusterReport.of(cluster, node.state(), controller)),
+                ProblemJson.listOf(ClusterReport.of(cluster, controller)),
                 TopologyApi.probed(probes),
                 OperationJson.lastOf(cluster)));
     }

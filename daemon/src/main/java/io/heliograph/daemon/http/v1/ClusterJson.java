@@ -41,6 +41,7 @@ public record ClusterJson(LocalNode node, LiveController controller) {
             HostPort name,
             HostPort master,
             long revision,
+            boolean withdrawn,
             boolean blank,
             @JsonInclude(Include.NON_NULL) @Nullable Severity severity,
             List<ProblemJson> problems,
@@ -100,7 +101,7 @@ public record ClusterJson(LocalNode node, LiveController controller) {
     }
 
     private Cluster of(RegisteredCluster cluster, @Nullable OperationJson lastOperation, boolean assessesAgain) {
-        ClusterReport report = ClusterReport.of(cluster, node.state(), controller);
+        ClusterReport report = ClusterReport.of(cluster, controller);
         ClusterStatus status = Objects.requireNonNullElse(report.status(), ClusterStatus.INITIAL);
         Monitored monitored = cluster.monitoring().isEmpty()
                 ? null
@@ -113,7 +114,8 @@ public record ClusterJson(LocalNode node, LiveController controller) {
                 cluster.name(),
                 cluster.master().address(),
                 cluster.revision().value(),
-                report.isBlank(),
+                cluster.isWithdrawn(),
+                node.state().isBlank(cluster),
                 monitored != null || report.severity() != Severity.OK ? report.severity() : null,
                 ProblemJson.listOf(report),
                 monitored,

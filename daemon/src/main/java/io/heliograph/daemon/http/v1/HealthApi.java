@@ -62,7 +62,7 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
         String alias = request.path("alias");
         RegisteredCluster cluster = node.cluster(alias);
         HostPort master = cluster.master().address();
-        if (node.state().isBlank(cluster)) {
+        if (cluster.isWithdrawn()) {
             return ApiResponse.text(409, "not the master: there is none, since " + master + " is dead\n");
         }
         return master.equals(asked)

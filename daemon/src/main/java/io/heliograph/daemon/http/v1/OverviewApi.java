@@ -136,8 +136,7 @@ public record OverviewApi(LocalNode node, StatusApi status, PendingApi pending, 
                 .filter(cluster -> search.isEmpty() || matches(cluster, search))
                 .map(cluster -> rank(
                         cluster,
-                        reports.computeIfAbsent(
-                                cluster.alias(), alias -> ClusterReport.of(cluster, node.state(), controller)),
+                        reports.computeIfAbsent(cluster.alias(), alias -> ClusterReport.of(cluster, controller)),
                         stores.values()))
                 .sorted(PROBLEMS_FIRST)
                 .toList();

@@ -78,6 +78,7 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
     @ResponseSchema("Topology")
     record Topology(
             HostPort master,
+            boolean withdrawn,
             boolean blank,
             Severity severity,
             List<ProblemJson> problems,
@@ -182,7 +183,7 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
         long end =
                 System.nanoTime() + Controller.HOOK_VALIDITY.minus(HOOK_MARGIN).toNanos();
         controller.reportPromotion(alias, master);
-        return Polling.await(end, 50, () -> reported.isSettled(node.state(), node.cluster(alias)))
+        return Polling.await(end, 50, () -> reported.isSettled(node.cluster(alias)))
                 .thenApplyAsync(published -> published
                         // records the generation, and republishes changed IP addresses
                         ? writes.write(
@@ -243,11 +244,12 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
     }
 
     private Topology topology(RegisteredCluster cluster, List<Server> servers) {
-        ClusterReport shown = ClusterReport.of(cluster, node.state(), controller);
+        ClusterReport shown = ClusterReport.of(cluster, controller);
         ClusterStatus status = Objects.requireNonNullElse(shown.status(), ClusterStatus.INITIAL);
         return new Topology(
                 cluster.master().address(),
-                shown.isBlank(),
+                cluster.isWithdrawn(),
+                node.state().isBlank(cluster),
                 shown.severity(),
                 ProblemJson.listOf(shown),
                 new ClusterJson(node, controller)

@@ -993,6 +993,7 @@ components:
         name: { $ref: "#/components/schemas/HostPort" }
         master: { $ref: "#/components/schemas/HostPort" }
         revision: { $ref: "#/components/schemas/Revision" }
+        withdrawn: { $ref: "#/components/schemas/Withdrawn" }
         blank: { $ref: "#/components/schemas/Blank" }
         monitoring: { $ref: "#/components/schemas/Monitoring" }
         rebuilds: { $ref: "#/components/schemas/Rebuilds" }
@@ -1009,7 +1010,7 @@ components:
         delivered: { type: object, additionalProperties: { $ref: "#/components/schemas/StoreFlags" } }
         lastOperation: { description: "Only from GET /v1/clusters/{alias}.", $ref: "#/components/schemas/Operation" }
         problems: { $ref: "#/components/schemas/HealthProblems" }
-      required: [alias, name, master, revision, blank, quorum, asOf, entries, delivered, problems]
+      required: [alias, name, master, revision, withdrawn, blank, quorum, asOf, entries, delivered, problems]
       additionalProperties: false
     WaitingCluster:
       type: object
@@ -1084,7 +1085,8 @@ components:
         consequenceCount: { type: integer }
       required: [name, severity, subject, title, server, since, facts, impact, remedy, runbook, consequences, consequenceCount]
       additionalProperties: false
-    Blank: { type: boolean, description: "Whether the keys are empty, because the master is dead." }
+    Withdrawn: { type: boolean, description: "Whether the master is withdrawn, because it is dead or a failover has begun to replace it. The keys still name it, unless they are blank." }
+    Blank: { type: boolean, description: "Whether the keys are empty, because of the setting topology.blank-after." }
     Proposal: { description: "The new master that the nodes agree on, until it is published.", type: [string, "null"] }
     Deadline: { description: "null if there is none, or it has passed.", type: [string, "null"], format: date-time }
     Monitoring:
@@ -1270,6 +1272,7 @@ components:
         message: { type: string, description: "What has happened, in one line." }
         proposal: { $ref: "#/components/schemas/Proposal" }
         readiness: { $ref: "#/components/schemas/Readiness" }
+        withdrawn: { $ref: "#/components/schemas/Withdrawn" }
         blank: { $ref: "#/components/schemas/Blank" }
         monitoring: { $ref: "#/components/schemas/Monitoring" }
         rebuilds: { $ref: "#/components/schemas/Rebuilds" }
@@ -1296,7 +1299,7 @@ components:
             required: [server, dataCentre, eligible, blocker, known, lagSeconds, health, source, receiving, position, version, semiSync, errantTransactions, probes]
             additionalProperties: false
         problems: { $ref: "#/components/schemas/HealthProblems" }
-      required: [master, health, failover, conditions, condition, severity, since, message, proposal, blank, monitoring, rebuilds, readiness, servers, problems]
+      required: [master, health, failover, conditions, condition, severity, since, message, proposal, withdrawn, blank, monitoring, rebuilds, readiness, servers, problems]
       additionalProperties: false
     Conditions:
       description: All that is wrong with a monitored cluster, causes before their consequences.
@@ -1391,13 +1394,14 @@ components:
         alias: { type: string }
         aborted: { description: Whether a switchover or failover was running., type: boolean }
         master: { $ref: "#/components/schemas/HostPort" }
+        withdrawn: { $ref: "#/components/schemas/Withdrawn" }
         blank: { $ref: "#/components/schemas/Blank" }
         cooldownBegan: { type: boolean }
         cooldownUntil: { $ref: "#/components/schemas/Deadline" }
         servers: { description: "Probed by this node after the abort; empty if it has no login.", type: array, items: { $ref: "#/components/schemas/DiscoveredServer" } }
         lastOperation: { $ref: "#/components/schemas/Operation" }
         problems: { $ref: "#/components/schemas/HealthProblems" }
-      required: [alias, aborted, master, blank, cooldownBegan, cooldownUntil, servers, problems]
+      required: [alias, aborted, master, withdrawn, blank, cooldownBegan, cooldownUntil, servers, problems]
       additionalProperties: false
     ReparentResult:
       type: object

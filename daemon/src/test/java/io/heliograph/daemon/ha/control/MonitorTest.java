@@ -625,7 +625,7 @@ class MonitorTest {
                 copy);
         rounds(2);
         node.setLeader(true);
-        node.apply(new Command.BlankMaster("orders", cluster().revision().value(), 0));
+        node.apply(new Command.WithdrawMaster("orders", cluster().revision().value(), 0, true));
         assertThat(isBlank()).isTrue();
         observed = before;
         rounds(5);

@@ -58,7 +58,8 @@ class CandidatesTest {
                 new Monitoring(Monitoring.Kind.MYSQL, List.of(MASTER, REPLICA, OTHER), List.of()),
                 FailoverPolicy.manual(noPromote),
                 null,
-                FailoverRestrictions.NONE);
+                FailoverRestrictions.NONE,
+                false);
         Candidates candidates = Candidates.forSwitchover(
                 cluster, Divergence.withErrantTransactions(cluster, Replicas.view(cluster, view)), 0);
         assertThat(candidates.eligible()).as("the other replica").contains(OTHER);
@@ -180,7 +181,8 @@ class CandidatesTest {
                     new Monitoring(Monitoring.Kind.MYSQL, List.of(MASTER, REPLICA, OTHER), List.of()),
                     policy,
                     null,
-                    FailoverRestrictions.NONE);
+                    FailoverRestrictions.NONE,
+                    false);
             assertThat(Candidates.forSwitchover(cluster, Replicas.view(cluster, view), 0)
                             .hasFaults())
                     .isEqualTo(policy.isAutomatic());

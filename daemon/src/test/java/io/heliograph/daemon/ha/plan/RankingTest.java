@@ -75,7 +75,8 @@ class RankingTest {
                         monitoring,
                         FailoverPolicy.NONE,
                         null,
-                        FailoverRestrictions.NONE),
+                        FailoverRestrictions.NONE,
+                        false),
                 ClusterView.of(ClusterView.Basis.LOCKED_READS, monitoring.servers(), view));
         HostPort best = ranking.best(List.of(FAR, NEAR)).orElseThrow();
         return best + ": " + ranking.reason(best, List.of(FAR, NEAR));

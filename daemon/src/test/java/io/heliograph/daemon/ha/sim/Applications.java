@@ -1,7 +1,9 @@
 package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.net.HostPort;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +21,8 @@ final class Applications {
     private static final class Client {
         @Nullable
         HostPort published;
+
+        final List<String> seenHosts = new ArrayList<>();
 
         @Nullable
         SimServer server;
@@ -48,7 +52,17 @@ final class Applications {
     }
 
     void publish(int dataCentre, @Nullable HostPort master) {
-        clients.get(dataCentre).published = master;
+        sim.check(master != null || !sim.setup.blankAfter.isZero(), "the keys are empty, but blank-after is not set");
+        Client client = clients.get(dataCentre);
+        if (!Objects.equals(client.published, master)) {
+            client.seenHosts.add(master == null ? "" : master.host());
+        }
+        client.published = master;
+    }
+
+    /** The hosts that a data centre's store has named, oldest first; an empty string stands for blank keys. */
+    List<String> seenHosts(int dataCentre) {
+        return clients.get(dataCentre).seenHosts;
     }
 
     /** The server that has acknowledged a write within the last second; null for none. */

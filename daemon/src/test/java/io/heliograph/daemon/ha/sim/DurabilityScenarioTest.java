@@ -263,7 +263,7 @@ class DurabilityScenarioTest extends Scenario {
         sim.expectAlways(
                 "the new master is trusted",
                 10_000,
-                () -> liveness.isServed() && !sim.log.state().isBlank(sim.cluster()));
+                () -> liveness.isServed() && !sim.cluster().isWithdrawn());
         assertThat(sim.status().has(Condition.DATA_CHANGED)).isFalse();
     }
 

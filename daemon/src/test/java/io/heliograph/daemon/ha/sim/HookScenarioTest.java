@@ -288,9 +288,9 @@ class HookScenarioTest extends Scenario {
         start(PRE_FAILOVER, SLOW);
         db1.kill();
         expectRunning(PRE_FAILOVER);
-        assertThat(sim.log.state().isBlank(sim.cluster())).isFalse();
+        assertThat(sim.cluster().isWithdrawn()).isFalse();
         expectRunning(PRE_PROMOTE);
-        assertThat(sim.log.state().isBlank(sim.cluster())).isTrue();
+        assertThat(sim.cluster().isWithdrawn()).isTrue();
     }
 
     @Test
@@ -516,7 +516,7 @@ class HookScenarioTest extends Scenario {
                 20_000,
                 () -> !sim.cluster().isReparenting()
                         && db2.isReplicating()
-                        && !sim.log.state().isBlank(sim.cluster()));
+                        && !sim.cluster().isWithdrawn());
         assertThat(sim.hooks.runs).extracting(run -> run.failure).containsExactly("killed");
         runShownCommand();
         expectMaster(db2, 20_000);

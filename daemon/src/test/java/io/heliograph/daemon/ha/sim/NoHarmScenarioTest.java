@@ -36,7 +36,7 @@ class NoHarmScenarioTest extends Scenario {
                 30_000,
                 () -> sim.master() == master
                         && liveness.isServed()
-                        && !sim.log.state().isBlank(sim.cluster()));
+                        && !sim.cluster().isWithdrawn());
     }
 
     @Test

@@ -188,9 +188,8 @@ final class RandomHistory {
         if (oneIn(3)) {
             stopSpareReplica();
         }
-        BooleanSupplier isUnharmed = () -> sim.master() == master
-                && liveness.isServed()
-                && !sim.log.state().isBlank(sim.cluster());
+        BooleanSupplier isUnharmed = () ->
+                sim.master() == master && liveness.isServed() && !sim.cluster().isWithdrawn();
         for (int count = 2 + random.nextInt(6); count > 0; count--) {
             faults.injectOnNodes();
             sim.expectAlways(

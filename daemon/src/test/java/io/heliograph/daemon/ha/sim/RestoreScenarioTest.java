@@ -13,19 +13,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A group that was restored from a snapshot refills empty keys only with a master that the operator has confirmed. */
+/** A group that was restored from a snapshot publishes a withdrawn master only if the operator has confirmed it. */
 @Tag("ci")
 @Tag("simulation")
 class RestoreScenarioTest extends Scenario {
 
-    private boolean isBlank() {
-        return sim.log.state().isBlank(sim.cluster());
+    private boolean isWithdrawn() {
+        return sim.cluster().isWithdrawn();
     }
 
     private void expectUnconfirmedMaster() {
         sim.expect("a node leads", 15_000, () -> sim.log.leader() != null);
         sim.expect("the master is unconfirmed", 15_000, () -> sim.status().condition() == Condition.UNCONFIRMED_MASTER);
-        sim.expectAlways("the keys stay empty", 60_000, this::isBlank);
+        sim.expectAlways("the master stays withdrawn", 60_000, this::isWithdrawn);
         assertThat(sim.status().condition()).isEqualTo(Condition.UNCONFIRMED_MASTER);
         assertThat(sim.status().conditions())
                 .extracting(each -> each.remedy().command())
@@ -36,7 +36,7 @@ class RestoreScenarioTest extends Scenario {
     }
 
     private void expectKeysOf(SimServer server) {
-        sim.expect("the keys name " + server, 10_000, () -> sim.master() == server && !isBlank());
+        sim.expect("the keys name " + server, 10_000, () -> sim.master() == server && !isWithdrawn());
     }
 
     /** Leaves a restored group whose master has died after the restore, and whose keys are empty. */
@@ -51,7 +51,7 @@ class RestoreScenarioTest extends Scenario {
             sim.run(2_000);
         }
         db1.kill();
-        sim.expect("the keys are empty", 15_000, this::isBlank);
+        sim.expect("the master is withdrawn", 15_000, this::isWithdrawn);
     }
 
     private void restartWritable() {
@@ -100,7 +100,7 @@ class RestoreScenarioTest extends Scenario {
         setup.blankAfter = Duration.ofSeconds(3);
         start(setup);
         db1.kill();
-        sim.expect("the keys are empty", 15_000, this::isBlank);
+        sim.expect("the master is withdrawn", 15_000, this::isWithdrawn);
         sim.operator.restore(sim.log.backup());
 
         restartWritable();
@@ -120,7 +120,7 @@ class RestoreScenarioTest extends Scenario {
 
     @ParameterizedTest
     @ValueSource(strings = {"nothing", "read-only", "pause", "maintenance", "leader change", "replica down"})
-    void when_the_old_master_returns_and_its_successor_is_down_then_the_keys_stay_empty(String complication) {
+    void when_the_old_master_returns_and_its_successor_is_down_then_it_stays_withdrawn(String complication) {
         restoreUnfinishedFailover();
         db2.kill();
         sim.run(4_000);
@@ -166,7 +166,7 @@ class RestoreScenarioTest extends Scenario {
     }
 
     @Test
-    void when_only_its_replicas_reach_the_master_that_is_back_then_the_keys_stay_empty() {
+    void when_only_its_replicas_reach_the_master_that_is_back_then_it_stays_withdrawn() {
         loseMasterAfterRestore(false);
         sim.network.cut(List.of(0, 1, 2), List.of(Network.host(db1)));
 

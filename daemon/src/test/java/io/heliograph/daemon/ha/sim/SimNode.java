@@ -18,6 +18,7 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.StateListener;
 import io.heliograph.fsm.StateMachine;
+import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.time.Instant;
@@ -51,6 +52,9 @@ final class SimNode {
 
     /** It applies committed entries this much later. */
     long applyLagMillis;
+
+    /** The revision in the store of its data centre. */
+    private Revision delivered = Revision.NONE;
 
     /** While set, the store of its data centre accepts no writes. */
     boolean isStoreDown;
@@ -285,6 +289,7 @@ final class SimNode {
                 after(200, this::deliver);
             } else {
                 sim.applications.publish(index, desired());
+                delivered = cluster().revision();
             }
         }
 
@@ -435,8 +440,8 @@ final class SimNode {
 
         private String fence(Call.FencePeers call) {
             String pending = ask(new Query.Fence(call.alias(), call.reparentId()));
-            return pending.isEmpty() && !Objects.equals(sim.applications.published(index), desired())
-                    ? "the store of " + SimNode.this + " still names " + sim.applications.published(index)
+            return pending.isEmpty() && !delivered.equals(cluster().revision())
+                    ? "the store of " + SimNode.this + " has not received the withdrawal"
                     : pending;
         }
 

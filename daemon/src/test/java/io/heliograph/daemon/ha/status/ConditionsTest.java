@@ -60,7 +60,8 @@ class ConditionsTest {
                 new Monitoring(Monitoring.Kind.MYSQL, List.of(DB1, DB2), List.of()),
                 policy,
                 running,
-                FailoverRestrictions.NONE);
+                FailoverRestrictions.NONE,
+                false);
     }
 
     private static ClusterStatus status(Condition condition, FailoverPolicy policy, Readiness readiness) {

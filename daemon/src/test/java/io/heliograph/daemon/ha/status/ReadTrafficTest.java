@@ -56,7 +56,8 @@ class ReadTrafficTest {
                 new Monitoring(Monitoring.Kind.MYSQL, List.of(DB1, DB2, DB3), List.of()),
                 FailoverPolicy.manual(List.of(DB2)),
                 null,
-                new FailoverRestrictions(List.of(new FailoverRestrictions.Pause(DB2, MAINTENANCE_UNTIL, "")), 0));
+                new FailoverRestrictions(List.of(new FailoverRestrictions.Pause(DB2, MAINTENANCE_UNTIL, "")), 0),
+                false);
         return ReadTraffic.problem(cluster, server, Replicas.view(cluster, view), Set.of(), 5_000, millis);
     }
 

@@ -107,7 +107,7 @@ class AbortApiTest {
 
         JsonNode aborted = abort();
 
-        assertThat(List.of("aborted", "blank", "cooldownBegan"))
+        assertThat(List.of("aborted", "withdrawn", "cooldownBegan"))
                 .allMatch(field -> aborted.path(field).asBoolean());
         assertThat(aborted.at("/lastOperation/phase").asText()).isEqualTo("done");
         assertThat(server(aborted, master).path("state").asText()).isEqualTo("unreachable");
@@ -151,7 +151,7 @@ class AbortApiTest {
         assertThat(effects()).contains("would not be repointed").doesNotContain("cooldown", "fenced");
 
         begin(Kind.FORCED_FAILOVER);
-        assertThat(effects()).contains("keys would stay empty", "cooldown");
+        assertThat(effects()).contains("keys would still name", "cooldown");
     }
 
     @Test

@@ -151,7 +151,7 @@ class OverviewApiTest {
             for (String alias : List.of("a", "b", "c")) {
                 node.state.setMaster(alias, alias + ":1");
                 node.monitor(alias, Monitoring.Kind.MYSQL, List.of(new HostPort(alias, 1), new HostPort(alias, 2)));
-                node.masters.append(new Command.BlankMaster(
+                node.masters.append(new Command.WithdrawMaster(
                         alias,
                         node.state
                                 .machine()
@@ -161,7 +161,8 @@ class OverviewApiTest {
                                 .orElseThrow()
                                 .revision()
                                 .value(),
-                        1));
+                        1,
+                        true));
             }
             JsonNode all = node.client.get("/v1/status").json();
 

@@ -65,7 +65,7 @@ class V1ApiTest {
     @Test
     void when_a_cluster_is_added_then_it_is_committed_and_shown() {
         String shown =
-                "{\"alias\":\"orders\",\"name\":\"db1:3306\",\"master\":\"db1:3306\",\"revision\":FIRST,\"blank\":false,\"problems\":[],"
+                "{\"alias\":\"orders\",\"name\":\"db1:3306\",\"master\":\"db1:3306\",\"revision\":FIRST,\"withdrawn\":false,\"blank\":false,\"problems\":[],"
                         + AGE + ",\"entries\":" + ENTRIES + ",\"delivered\":{\"dc1\":{\"internal\":false}}}";
 
         expect(

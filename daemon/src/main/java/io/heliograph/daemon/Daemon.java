@@ -17,6 +17,7 @@ import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.config.Reload;
 import io.heliograph.daemon.config.ReloadingTokens;
 import io.heliograph.daemon.db.client.DatabaseProbe;
+import io.heliograph.daemon.delivery.CatchUpBarrier;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.DeliveryCheck;
 import io.heliograph.daemon.delivery.NewerMasters;
@@ -45,7 +46,6 @@ import io.heliograph.daemon.node.SecurityWarnings;
 import io.heliograph.daemon.node.SelfCheck;
 import io.heliograph.daemon.node.SighupHandler;
 import io.heliograph.daemon.node.SnapshotScheduler;
-import io.heliograph.daemon.node.StartupCatchUp;
 import io.heliograph.daemon.node.StartupException;
 import io.heliograph.daemon.node.StateMachineAdapter;
 import io.heliograph.daemon.notify.Notifier;
@@ -235,10 +235,7 @@ public final class Daemon implements AutoCloseable {
                 HttpApi.serve(server, node, epochs, writes, metrics, reload, reload::latest, controller, tokens);
 
         delivery.setQuorumCheck(
-                () -> log.status().lastContact(),
-                () -> log.barrier(configuration.http().requestTimeout()),
-                configuration.kv().masterPrefix());
-        delivery.writeAfter(() -> log.awaitApplied(configuration.raft().electionTimeout()));
+                () -> log.status().lastContact(), configuration.kv().masterPrefix());
         delivery.start();
         controller.start();
         parts.add(PeriodicTask.start("delivery-check", DeliveryCheck.PAUSE, controller::undeliverable));
@@ -251,7 +248,7 @@ public final class Daemon implements AutoCloseable {
         if (!receivers.isEmpty()) {
             startNotifier(notifier, new Problems(log, () -> health.nodes().join(), health::clusters), writes, parts);
         }
-        parts.add(new StartupCatchUp(log, delivery::open)).start();
+        parts.add(new CatchUpBarrier(log, machine::state, delivery)).start();
         LOG.info(
                 "Node {} of group {} started: http {}, raft {}, data {}",
                 configuration.node().id(),

@@ -33,13 +33,6 @@ public interface ReplicatedLog extends AutoCloseable {
     CompletableFuture<Long> barrier(Duration timeout);
 
     /**
-     * Waits until this node has applied the entries that it knows to be committed. It asks no other node.
-     *
-     * @return completes with the index of the last of them; exceptionally on timeout
-     */
-    CompletableFuture<Long> awaitApplied(Duration timeout);
-
-    /**
      * Waits until this node has applied everything that the leader knows to be committed. Appends nothing, unlike
      * {@link #barrier}; the read is therefore not linearizable: a leader that lost its quorum less than two election
      * timeouts ago still responds.
@@ -140,6 +133,17 @@ public interface ReplicatedLog extends AutoCloseable {
 
     /** Calls the listener after each change of role or leader, on a thread that it must not block. */
     void onLeadershipChange(Runnable listener);
+
+    /**
+     * Calls the listener after each gap, before this node applies its next entry. The entries that follow a gap may be
+     * long out of date, until a {@link #barrier} that began after the call has succeeded.
+     *
+     * <p>A gap is the installation of a snapshot, or an election timeout without contact, on the monotonic clock. A
+     * follower has contact with its leader, and a leader with a majority. One gap may be reported several times.
+     *
+     * @param listener runs on a thread of the log; it must not block, throw, or call the log
+     */
+    void onGap(Runnable listener);
 
     @Override
     void close();

@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * Runs one worker per store of this node. Each has its own thread and state, so that no store delays another.
  *
  * <p>Nothing is delivered before {@link #open}: after a start, the node's state is stale until it has caught up with
- * the leader. Until then, a worker can only blank masters, see {@link StoredMasters}.
+ * the leader. Until then, a worker can only blank masters, see {@link StoredMasters}. After a later absence,
+ * {@link CatchUp} holds back what the node applies until it has caught up again.
  *
  * <p>Threads: any.
  */
@@ -54,8 +55,7 @@ public final class Delivery implements AutoCloseable {
     private volatile String lastStore = "";
     private volatile String masterPrefix = "";
     private volatile Supplier<Duration> lastContact = () -> Duration.ZERO;
-    private volatile Supplier<CompletableFuture<?>> barrier = () -> CompletableFuture.completedFuture(null);
-    private volatile Supplier<CompletableFuture<?>> applied = () -> CompletableFuture.completedFuture(null);
+    private final CatchUp catchUp = new CatchUp();
 
     private final Map<String, DeliveryTimes> times = new ConcurrentHashMap<>();
     /** {@code NODE/STORE} by the name of each store of which this node is the standby writer. */
@@ -103,9 +103,9 @@ public final class Delivery implements AutoCloseable {
             DriftSettings drift,
             Duration blankWithoutQuorum,
             @Nullable String standbyFor) {
-        QuorumLoss quorum = new QuorumLoss(name, blankWithoutQuorum, () -> lastContact.get(), () -> barrier.get());
+        QuorumLoss quorum = new QuorumLoss(name, blankWithoutQuorum, () -> lastContact.get(), catchUp);
         DeliveryWorker worker = new DeliveryWorker(
-                new StoreWithLayout(name, type, adapter, layout, desired, quorum),
+                new StoreWithLayout(name, type, adapter, layout, desired, quorum, catchUp),
                 drift,
                 owner,
                 metrics,
@@ -139,25 +139,11 @@ public final class Delivery implements AutoCloseable {
      * Sets how this node detects the loss and the return of its quorum.
      *
      * @param since time since this node was last known to be up to date
-     * @param catchUp completes when this node has applied all entries committed before the call; exceptionally without
-     *     a quorum
      * @param prefix key prefix of masters
      */
-    public void setQuorumCheck(Supplier<Duration> since, Supplier<CompletableFuture<?>> catchUp, String prefix) {
+    public void setQuorumCheck(Supplier<Duration> since, String prefix) {
         masterPrefix = prefix;
         lastContact = since;
-        barrier = catchUp;
-    }
-
-    /**
-     * Makes the workers wait for the state machine before each step. Otherwise, a node that catches up from the log
-     * would write masters that its next entries replace.
-     *
-     * @param caughtUp completes when the committed entries that this node has are applied; exceptionally if that takes
-     *     too long
-     */
-    public void writeAfter(Supplier<CompletableFuture<?>> caughtUp) {
-        applied = caughtUp;
     }
 
     /** Makes a store wait {@link #LAST_STORE_DELAY} before it writes a change, if there are others. */
@@ -232,11 +218,13 @@ public final class Delivery implements AutoCloseable {
         threads.put(name, thread);
     }
 
-    /** Starts delivery with a comparison of all heads. Call it when the node has caught up with the leader. */
+    /** Starts or resumes delivery with a comparison of all heads. Call it each time the node has caught up. */
     public synchronized void open() {
         workers.values().forEach(DeliveryWorker::changedAll);
-        times.values().forEach(DeliveryTimes::readHistory);
-        opened.countDown();
+        if (!isOpen()) {
+            times.values().forEach(DeliveryTimes::readHistory);
+            opened.countDown();
+        }
         LOG.info("Caught up with the leader; delivering to {}", workers.keySet());
     }
 
@@ -267,7 +255,6 @@ public final class Delivery implements AutoCloseable {
                 if (worker.awaitWork() && writesLast(worker)) {
                     Thread.sleep(LAST_STORE_DELAY.toMillis());
                 }
-                applied.get().exceptionally(timeout -> null).join();
                 Duration pause = step(
                         worker,
                         () -> standbyFor(worker.store().name()).isPresent()
@@ -404,6 +391,10 @@ public final class Delivery implements AutoCloseable {
 
     Collection<DeliveryWorker> workers() {
         return workers.values();
+    }
+
+    CatchUp catchUp() {
+        return catchUp;
     }
 
     Owner owner() {

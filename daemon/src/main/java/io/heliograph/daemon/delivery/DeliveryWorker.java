@@ -57,6 +57,9 @@ final class DeliveryWorker {
     private static final Logger LOG = LoggerFactory.getLogger(DeliveryWorker.class);
     private static final Duration IDLE = Duration.ofSeconds(1);
 
+    /** The status reports a catch-up that holds a change back for longer than this. */
+    private static final Duration SLOW_CATCH_UP = Duration.ofSeconds(5);
+
     /** Between two steps of a worker that leaves the store to its other writer. */
     private static final Duration YIELDING_PAUSE = Duration.ofMillis(500);
 
@@ -171,7 +174,7 @@ final class DeliveryWorker {
         if (store.quorum().isStale()) {
             return YIELDING_PAUSE;
         }
-        if (isMasterRejected()) {
+        if (isMasterRejected() || !store.catchUp().isCaughtUp()) {
             // no heartbeat, so that an isolated writer blanks the store; and no drift check, which would undo that
             return writeNextBatch();
         }
@@ -358,7 +361,13 @@ final class DeliveryWorker {
             Revision inherited = now.inherited(head.name).orElse(null);
             Optional<WriteSet> set = now.get(head.name);
             if (set.isPresent() && !head.holds(set.get().revision())) {
-                batch.add(new Write(head, set.get(), inherited));
+                Write write = new Write(head, set.get(), inherited);
+                if (store.awaitsCatchUp(write.set)) {
+                    parkUntilCaughtUp(write);
+                } else if (desiredState().get(head.name).equals(set)) {
+                    // read twice, because the node may have caught up between the first read and the check
+                    batch.add(write);
+                }
                 continue;
             }
             if (set.isPresent()) {
@@ -376,6 +385,14 @@ final class DeliveryWorker {
                 .toList();
     }
 
+    /** A parked head does not delay the drift check. {@link Delivery#open} makes it due again. */
+    private void parkUntilCaughtUp(Write write) {
+        backlog.park(write.head, PARKED_PAUSE);
+        if (!store.awaitsCatchUp(write.set)) {
+            backlog.add(List.of(write.head.name));
+        }
+    }
+
     private void addIfPending(String name) {
         Optional<WriteSet> set = desiredState().get(name);
         if (set.isPresent() && !isHeld(name, set.get().revision())) {
@@ -389,7 +406,7 @@ final class DeliveryWorker {
         try {
             // Read after the batch was chosen, so that no write set has a later epoch than the owner
             store.adapter().writeAs(owner.get());
-            Map<String, StoreResult> held = holdBack(batch);
+            Map<String, StoreResult> held = protectNewerMasters(batch);
             Iterator<StoreResult> others = store.write(
                             sets.stream()
                                     .filter(set -> !held.containsKey(set.head()))
@@ -415,7 +432,7 @@ final class DeliveryWorker {
      *
      * @return by head, the results of the write sets that must not be written with their own revision
      */
-    private Map<String, StoreResult> holdBack(List<Write> batch) {
+    private Map<String, StoreResult> protectNewerMasters(List<Write> batch) {
         List<Write> renewed = batch.stream()
                 .filter(write -> write.inherited != null && write.set.revision().isNewerThan(write.inherited))
                 .toList();
@@ -631,9 +648,12 @@ final class DeliveryWorker {
             delivered = max(delivered, delivered(head));
             drifted += head.drift == null ? 0 : 1;
         }
+        long lagMillis = pending == 0 ? 0 : backlog.lagMillis();
+        boolean isCatchUpSlow = store.catchUp().holdsBack(newest) && lagMillis > SLOW_CATCH_UP.toMillis();
         String error = Stream.of(
                         health.lastError(),
                         isStandbyActive ? "" : store.quorum().problem(),
+                        isCatchUpSlow ? "this node was away, and cannot confirm that it has caught up" : "",
                         heartbeat.problem(),
                         drift.problem())
                 .filter(text -> !text.isEmpty())
@@ -646,7 +666,7 @@ final class DeliveryWorker {
                 newest,
                 delivered,
                 pending,
-                pending == 0 ? 0 : backlog.lagMillis(),
+                lagMillis,
                 drifted,
                 drift.sinceVerified(),
                 error);

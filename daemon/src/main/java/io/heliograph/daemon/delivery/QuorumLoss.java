@@ -1,7 +1,6 @@
 package io.heliograph.daemon.delivery;
 
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,26 +22,25 @@ final class QuorumLoss {
     private final String store;
     private final Duration limit;
     private final Supplier<Duration> lastContact;
-    private final Supplier<CompletableFuture<?>> barrier;
+    private final CatchUp catchUp;
     private volatile boolean isBlank;
-    /** The barrier in progress while this node catches up after the quorum has returned; null otherwise. */
-    private @Nullable CompletableFuture<?> catchUp;
+    /** The gap that ended when the quorum returned; null until then. */
+    private CatchUp.@Nullable Gap gap;
 
     /**
      * @param limit time without a quorum after which the keys are empty; zero for never
      * @param lastContact time since this node was last known to be up to date
-     * @param barrier completes when this node has applied all that was committed before
      */
-    QuorumLoss(String store, Duration limit, Supplier<Duration> lastContact, Supplier<CompletableFuture<?>> barrier) {
+    QuorumLoss(String store, Duration limit, Supplier<Duration> lastContact, CatchUp catchUp) {
         this.store = store;
         this.limit = limit;
         this.lastContact = lastContact;
-        this.barrier = barrier;
+        this.catchUp = catchUp;
     }
 
     /** Returns an instance that never blanks the keys. */
     static QuorumLoss ignored() {
-        return new QuorumLoss("", Duration.ZERO, () -> Duration.ZERO, () -> CompletableFuture.completedFuture(null));
+        return new QuorumLoss("", Duration.ZERO, () -> Duration.ZERO, new CatchUp());
     }
 
     /** Re-evaluates the quorum. Returns whether the masters must be written again. */
@@ -52,7 +50,7 @@ final class QuorumLoss {
         }
         boolean isLost = isLost();
         if (isLost) {
-            catchUp = null;
+            gap = null;
         }
         if (isLost && !isBlank) {
             LOG.warn(
@@ -72,15 +70,10 @@ final class QuorumLoss {
 
     /** Whether this node has applied all changes that were committed while it had no quorum. */
     private boolean hasCaughtUp() {
-        if (catchUp == null) {
-            catchUp = barrier.get();
+        if (gap == null) {
+            gap = catchUp.latestGap();
         }
-        if (!catchUp.isDone()) {
-            return false;
-        }
-        boolean isDone = !catchUp.isCompletedExceptionally();
-        catchUp = null;
-        return isDone;
+        return catchUp.isClosed(gap);
     }
 
     /** Whether this node has had no quorum for longer than the limit. */

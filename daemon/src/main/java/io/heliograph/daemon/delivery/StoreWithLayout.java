@@ -20,6 +20,7 @@ import java.util.stream.Stream;
  *
  * @param type the store's type in the configuration
  * @param quorum empties the keys of masters while this node is isolated
+ * @param catchUp holds write sets back after this node was away
  */
 record StoreWithLayout(
         String name,
@@ -27,7 +28,14 @@ record StoreWithLayout(
         StoreAdapter adapter,
         KeyLayout layout,
         Supplier<DesiredState> desired,
-        QuorumLoss quorum) {
+        QuorumLoss quorum,
+        CatchUp catchUp) {
+
+    /** Whether the write set must wait until this node has caught up. Emptying a master's keys never waits. */
+    boolean awaitsCatchUp(WriteSet set) {
+        boolean isBlanked = quorum.isBlank() && desired.get().isOfCluster(set.head());
+        return !isBlanked && catchUp.holdsBack(set.revision());
+    }
 
     /**
      * As {@link StoreAdapter#deliver} or {@link StoreAdapter#repair}, with these results for write sets that are not

@@ -75,21 +75,6 @@ class DeliveryTest {
     }
 
     @Test
-    void when_committed_entries_are_still_being_applied_then_only_the_last_value_is_written() {
-        CompletableFuture<Long> applied = new CompletableFuture<>();
-        delivery.writeAfter(() -> applied);
-        delivery.open();
-
-        state.put("a", "superseded");
-        await().atMost(SOON).until(() -> applied.getNumberOfDependents() == 2);
-        state.put("a", "current");
-        applied.complete(2L);
-
-        await().atMost(SOON).until(() -> one.sets().equals(state.writeSets()));
-        assertThat(one.attempts()).isEqualTo(1);
-    }
-
-    @Test
     void when_a_write_was_applied_before_delivery_listened_then_opening_delivers_it() {
         state.setListeners(heads -> {}, () -> {});
         state.put("a", "1");

@@ -29,7 +29,8 @@ class LayoutChangeTest {
     private DeliveryWorker run(String value, Policy policy) {
         KeyLayout layout = KeyLayout.of(Optional.of(Map.of("db/{alias}", value)), Optional.empty(), "mysql/master");
         DeliveryWorker worker = new DeliveryWorker(
-                new StoreWithLayout("consul", "fake", store, layout, state::desired, QuorumLoss.ignored()),
+                new StoreWithLayout(
+                        "consul", "fake", store, layout, state::desired, QuorumLoss.ignored(), new CatchUp()),
                 new DriftSettings(policy, MINUTE),
                 () -> FakeStore.OWNER,
                 new Attempts(),

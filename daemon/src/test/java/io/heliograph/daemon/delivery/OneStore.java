@@ -21,7 +21,8 @@ final class OneStore {
 
     OneStore(KeyLayout layout, DriftSettings drift) {
         worker = new DeliveryWorker(
-                new StoreWithLayout("consul", "fake", store, layout, state::desired, QuorumLoss.ignored()),
+                new StoreWithLayout(
+                        "consul", "fake", store, layout, state::desired, QuorumLoss.ignored(), new CatchUp()),
                 drift,
                 () -> FakeStore.OWNER,
                 metrics,

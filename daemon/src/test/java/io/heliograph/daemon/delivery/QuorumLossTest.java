@@ -12,7 +12,6 @@ import io.heliograph.kv.StoreResult.Unavailable;
 import io.heliograph.kv.WriteSet;
 import java.time.Duration;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -22,15 +21,15 @@ class QuorumLossTest {
     private final FakeStore store = new FakeStore();
     private final StateMachineFixture state = new StateMachineFixture();
     private Duration lastContact = Duration.ZERO;
-    private CompletableFuture<?> barrier = CompletableFuture.completedFuture(1L);
+    private final CatchUp catchUp = new CatchUp();
     private Duration limit = Duration.ofSeconds(30);
     private DriftSettings.Policy policy = DriftSettings.Policy.REPAIR;
     private DeliveryWorker worker = worker();
 
     private DeliveryWorker worker() {
-        QuorumLoss quorum = new QuorumLoss("consul", limit, () -> lastContact, () -> barrier);
+        QuorumLoss quorum = new QuorumLoss("consul", limit, () -> lastContact, catchUp);
         DeliveryWorker next = new DeliveryWorker(
-                new StoreWithLayout("consul", "fake", store, KeyLayout.CLASSIC, state::desired, quorum),
+                new StoreWithLayout("consul", "fake", store, KeyLayout.CLASSIC, state::desired, quorum, catchUp),
                 new DriftSettings(policy, Duration.ofMinutes(1)),
                 () -> FakeStore.OWNER,
                 new Attempts(),
@@ -54,6 +53,10 @@ class QuorumLossTest {
         }
     }
 
+    private CatchUp.Gap recordGap() {
+        return catchUp.recordGap(worker.status().headRevision());
+    }
+
     private void expect(String master) {
         assertThat(store.sets().get("mysql/master/orders").entries())
                 .startsWith(new Entry("mysql/master/orders", master));
@@ -73,13 +76,10 @@ class QuorumLossTest {
         assertThat(worker.status().lastError()).contains("no quorum");
 
         lastContact = Duration.ZERO;
-        barrier = new CompletableFuture<>();
+        CatchUp.Gap gap = recordGap();
         steps();
         expect("");
-        barrier.completeExceptionally(new IllegalStateException("no quorum"));
-        steps();
-        expect("");
-        barrier = CompletableFuture.completedFuture(1L);
+        catchUp.close(gap);
         steps();
         expect("db1:3306");
         assertThat(worker.status().lastError()).isEmpty();
@@ -120,5 +120,17 @@ class QuorumLossTest {
         assertThat(store.written().subList(before, store.written().size()))
                 .extracting(WriteSet::head)
                 .containsExactly("mysql/master/orders");
+    }
+
+    @Test
+    void when_the_quorum_is_lost_again_while_a_master_is_held_back_then_its_keys_are_blanked() {
+        recordGap();
+        state.setMaster("orders", "db2:3306");
+        steps();
+
+        lastContact = Duration.ofSeconds(31);
+        steps();
+
+        expect("");
     }
 }

@@ -21,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -80,10 +79,9 @@ class RestartWithoutQuorumTest {
     }
 
     private void startWorker() {
-        QuorumLoss quorum =
-                new QuorumLoss("consul", LIMIT, () -> lastContact, () -> CompletableFuture.completedFuture(1L));
+        QuorumLoss quorum = new QuorumLoss("consul", LIMIT, () -> lastContact, new CatchUp());
         worker = new DeliveryWorker(
-                new StoreWithLayout("consul", "fake", store, layout, node::desired, quorum),
+                new StoreWithLayout("consul", "fake", store, layout, node::desired, quorum, new CatchUp()),
                 new DriftSettings(DriftSettings.Policy.ALERT, Duration.ofMinutes(1)),
                 this::owner,
                 new Attempts(),
@@ -252,7 +250,7 @@ class RestartWithoutQuorumTest {
         AtomicReference<Duration> contact = new AtomicReference<>(TOO_LONG);
         try (Delivery delivery = new Delivery(node::desired, this::owner, new Attempts())) {
             delivery.put("consul", "fake", store, layout, DriftSettings.DEFAULT, LIMIT, null);
-            delivery.setQuorumCheck(contact::get, () -> CompletableFuture.completedFuture(1L), PREFIX);
+            delivery.setQuorumCheck(contact::get, PREFIX);
             delivery.changedAll();
             delivery.start();
             await().atMost(Patience.seconds(10)).until(() -> masters().equals(List.of("db9")));

@@ -96,7 +96,14 @@ final class SimulatedStore {
         scans.clear();
         DriftSettings drift = new DriftSettings(policy, Duration.ofMinutes(5), this::scan);
         return new DeliveryWorker(
-                new StoreWithLayout("store", "fake", store, LAYOUTS.get(layout), node::desired, QuorumLoss.ignored()),
+                new StoreWithLayout(
+                        "store",
+                        "fake",
+                        store,
+                        LAYOUTS.get(layout),
+                        node::desired,
+                        QuorumLoss.ignored(),
+                        new CatchUp()),
                 drift,
                 () -> FakeStore.OWNER,
                 new Attempts(),

@@ -14,7 +14,6 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Random;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -34,6 +33,7 @@ class StandbyWriterTest {
 
     private final class Writer {
         final StateMachineFixture state = new StateMachineFixture();
+        final CatchUp catchUp = new CatchUp();
         final Duration limit;
         DeliveryWorker worker;
         boolean isRunning = true;
@@ -49,10 +49,9 @@ class StandbyWriterTest {
         void restart() {
             isCaughtUp = false;
             lastContact = Duration.ZERO;
-            QuorumLoss quorum =
-                    new QuorumLoss("consul", limit, () -> lastContact, () -> CompletableFuture.completedFuture(1L));
+            QuorumLoss quorum = new QuorumLoss("consul", limit, () -> lastContact, catchUp);
             worker = new DeliveryWorker(
-                    new StoreWithLayout("consul", "fake", store, KeyLayout.CLASSIC, state::desired, quorum),
+                    new StoreWithLayout("consul", "fake", store, KeyLayout.CLASSIC, state::desired, quorum, catchUp),
                     new DriftSettings(DriftSettings.Policy.REPAIR, Duration.ofMinutes(1)),
                     () -> new Owner("test", 1, 7),
                     new Attempts(),
@@ -131,6 +130,16 @@ class StandbyWriterTest {
         deniedToStandby.clear();
         mastersDuring(70);
         assertThat(mastersDuring(200)).containsExactly("db1:3306");
+    }
+
+    @Test
+    void when_the_standby_cannot_catch_up_then_the_isolated_node_blanks_the_store() {
+        own.hasQuorum = false;
+        standby.catchUp.recordGap(standby.worker.status().headRevision());
+        standby.state.setMaster("orders", "db2:3306");
+
+        assertThat(mastersDuring(40)).containsExactly("db1:3306", "");
+        assertThat(standby.worker.status().lastError()).contains("caught up");
     }
 
     @Test

@@ -64,6 +64,8 @@ public final class FakeLog implements ReplicatedLog {
     /** Runs each time that a request finds no leader, and waits. */
     public volatile Runnable whenWaiting = () -> {};
 
+    private volatile Runnable gapListener = () -> {};
+    private volatile Consumer<CompletableFuture<Long>> barrierHolder;
     private volatile boolean isClosed;
     private long index;
     private int appended;
@@ -217,6 +219,11 @@ public final class FakeLog implements ReplicatedLog {
 
     @Override
     public CompletableFuture<Long> barrier(Duration timeout) {
+        if (barrierHolder != null) {
+            CompletableFuture<Long> held = new CompletableFuture<>();
+            barrierHolder.accept(held);
+            return held;
+        }
         return status.hasQuorum()
                 ? CompletableFuture.completedFuture(machine.state().lastIndex())
                 : CompletableFuture.failedFuture(new IllegalStateException(new Unknown("no leader").cause()));
@@ -360,7 +367,16 @@ public final class FakeLog implements ReplicatedLog {
     }
 
     @Override
-    public CompletableFuture<Long> awaitApplied(Duration timeout) {
-        return CompletableFuture.completedFuture(status().lastApplied());
+    public void onGap(Runnable listener) {
+        gapListener = listener;
+    }
+
+    public void reportGap() {
+        gapListener.run();
+    }
+
+    /** Passes each later barrier to the test, which completes it. */
+    public void holdBarriers(Consumer<CompletableFuture<Long>> holder) {
+        barrierHolder = holder;
     }
 }

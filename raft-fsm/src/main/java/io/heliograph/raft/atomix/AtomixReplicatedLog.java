@@ -88,6 +88,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     private final Map<Long, Long> written;
     private final AppliedIndex applied = new AppliedIndex();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private final List<Runnable> gapListeners = new CopyOnWriteArrayList<>();
     private final ThreadContext membershipThread = new SingleThreadContext("raft-membership");
     private final JoinProcedure joining;
     private volatile NodeIdentity identity;
@@ -368,8 +369,16 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     }
 
     private void participate(NodeIdentity member) throws IOException, CorruptLogException {
-        RaftNode opened =
-                new RaftNode(settings, member, files, network, stateMachine, failStop, applied, this::membersCommitted);
+        RaftNode opened = new RaftNode(
+                settings,
+                member,
+                files,
+                network,
+                stateMachine,
+                failStop,
+                applied,
+                this::membersCommitted,
+                () -> gapListeners.forEach(Runnable::run));
         identity = member;
         node = opened;
         listeners.forEach(opened::onLeadershipChange);
@@ -679,11 +688,6 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     }
 
     @Override
-    public CompletableFuture<Long> awaitApplied(Duration timeout) {
-        return applied.await(status().commitIndex(), timeout);
-    }
-
-    @Override
     public RaftStatus status() {
         RaftNode opened = node;
         return opened == null
@@ -749,6 +753,11 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         if (opened != null) {
             opened.onLeadershipChange(listener);
         }
+    }
+
+    @Override
+    public void onGap(Runnable listener) {
+        gapListeners.add(listener);
     }
 
     @Override

@@ -50,6 +50,7 @@ final class IncomingMessages {
     private final FailStop failStop;
     private final LogPosition joined;
     private final AppliedIndex applied;
+    private final ContactGaps gaps;
     private final BooleanSupplier leadsWithQuorum;
     private final Function<SnapshotEnvelope, CompletableFuture<Void>> install;
     private @Nullable PartialSnapshot partial;
@@ -70,12 +71,14 @@ final class IncomingMessages {
             FailStop failStop,
             LogPosition joined,
             AppliedIndex applied,
+            ContactGaps gaps,
             BooleanSupplier leadsWithQuorum,
             Function<SnapshotEnvelope, CompletableFuture<Void>> install) {
         this.raft = raft;
         this.failStop = failStop;
         this.joined = joined;
         this.applied = applied;
+        this.gaps = gaps;
         this.leadsWithQuorum = leadsWithQuorum;
         this.install = install;
         this.electionTimeoutNanos = raft.getElectionTimeout().toNanos();
@@ -196,6 +199,7 @@ final class IncomingMessages {
     /** Records the sender as the leader of the current term. */
     private void recordLeader(MemberId leader) {
         heardFromLeaderNanos = System.nanoTime();
+        gaps.recordContact(heardFromLeaderNanos);
         if (raft.getRole() == Role.LEADER) {
             stop("two leaders in term " + raft.getTerm() + ": this node and " + leader);
         }

@@ -21,6 +21,7 @@ final class RecentResponses {
 
     private final MemberHistory history;
     private final AppliedIndex applied;
+    private final ContactGaps gaps;
     private final String self;
     private final long windowNanos;
     private final Map<String, Long> responseNanos = new ConcurrentHashMap<>();
@@ -32,9 +33,10 @@ final class RecentResponses {
     /** The first entry of its term that this leader has committed. */
     private volatile long firstCommit = Long.MAX_VALUE;
 
-    RecentResponses(RaftSettings settings, MemberHistory history, AppliedIndex applied) {
+    RecentResponses(RaftSettings settings, MemberHistory history, AppliedIndex applied, ContactGaps gaps) {
         this.history = history;
         this.applied = applied;
+        this.gaps = gaps;
         this.self = settings.self();
         this.windowNanos = 2 * settings.electionTimeout().toNanos();
     }
@@ -53,7 +55,9 @@ final class RecentResponses {
 
     void received(String member) {
         unseen.add(member);
-        responseNanos.put(member, System.nanoTime());
+        long now = System.nanoTime();
+        responseNanos.put(member, now);
+        gaps.recordContact(now - majorityAgeNanos(now));
     }
 
     private boolean isRecent(long nanos) {
@@ -90,14 +94,18 @@ final class RecentResponses {
             return earlierNanos;
         }
         long now = System.nanoTime();
+        return now - Math.min(majorityAgeNanos(now), now - leaderSinceNanos);
+    }
+
+    /** The shortest period before {@code now} in which a majority has responded. */
+    private long majorityAgeNanos(long now) {
         long[] ages = history.latest().members().values().stream()
                 .filter(GroupMember::voting)
                 .mapToLong(voter ->
                         voter.id().equals(self) ? 0 : now - responseNanos.getOrDefault(voter.id(), now - NEVER))
                 .sorted()
                 .toArray();
-        long age = ages.length == 0 ? 0 : ages[ages.length / 2];
-        return now - Math.min(age, now - leaderSinceNanos);
+        return ages.length == 0 ? 0 : ages[ages.length / 2];
     }
 
     /** Returns the unresponsive voters if the remaining ones are not a majority; otherwise an empty list. */

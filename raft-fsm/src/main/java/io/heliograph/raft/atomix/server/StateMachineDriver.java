@@ -38,6 +38,7 @@ final class StateMachineDriver {
     private final RaftStateMachine stateMachine;
     private final FailStop failStop;
     private final AppliedIndex applied;
+    private final ContactGaps gaps;
     private final Map<Long, CompletableFuture<CommitOutcome>> outcomes = new ConcurrentHashMap<>();
     private long handedOver;
     private boolean isShortening;
@@ -53,13 +54,15 @@ final class StateMachineDriver {
             MemberHistory members,
             RaftStateMachine stateMachine,
             FailStop failStop,
-            AppliedIndex applied) {
+            AppliedIndex applied,
+            ContactGaps gaps) {
         this.settings = settings;
         this.raft = raft;
         this.members = members;
         this.stateMachine = stateMachine;
         this.failStop = failStop;
         this.applied = applied;
+        this.gaps = gaps;
         // the simulation replaces the clock in calls, but not in method references
         this.digests = new RecentDigests(stateMachine::digest, () -> System.nanoTime());
         this.last = raft.snapshot().position();
@@ -92,6 +95,7 @@ final class StateMachineDriver {
     }
 
     private void apply(long index, LogEntry entry) {
+        gaps.beforeEntry();
         byte[] result =
                 entry.type() == LogEntry.Type.COMMAND ? stateMachine.apply(index, entry.content()) : new byte[0];
         applied(new LogPosition(index, entry.term()));
@@ -129,6 +133,7 @@ final class StateMachineDriver {
         long index = snapshot.position().index();
         handedOver = index;
         onStateThread("restore snapshot " + index + " of the leader", () -> {
+            gaps.beforeSnapshot();
             stateMachine.restore(snapshot.application().array());
             applied(snapshot.position());
             LOG.info("Installed snapshot {} of the leader", index);

@@ -30,6 +30,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -478,6 +479,52 @@ class GuardTest {
         assertThat(peers.node().status().hasQuorum()).isFalse();
 
         await().atMost(Group.PATIENCE).until(() -> peers.node().status().term() > term);
+    }
+
+    /** Returns a list that receives the number of applied commands at each gap. */
+    private List<Integer> recordGaps() {
+        List<Integer> gaps = new CopyOnWriteArrayList<>();
+        peers.node().onGap(() -> gaps.add(peers.applied().size()));
+        return gaps;
+    }
+
+    @Test
+    void when_a_follower_stays_in_contact_then_only_a_snapshot_is_a_gap() {
+        List<Integer> gaps = recordGaps();
+        peers.append(1, "b", 0, 0, 1, ForgedPeers.commands(1, 1, 1));
+        awaitApplied(1);
+
+        peers.install(1, "b", 100, ForgedPeers.snapshot(100, 1, "one", "two"));
+
+        awaitApplied(2);
+        assertThat(gaps).containsExactly(1);
+    }
+
+    @Test
+    void when_a_heartbeat_ends_a_silence_then_the_gap_is_reported_without_waiting_for_an_entry() throws Exception {
+        Duration timeout = Duration.ofMillis(200);
+        peers.restart(timeout);
+        peers.ignoreMessages();
+        List<Integer> gaps = recordGaps();
+        await().atMost(Group.PATIENCE)
+                .until(() -> peers.node().status().lastContact().compareTo(timeout) > 0);
+
+        peers.append(1, "b", 0, 0, 0, List.of());
+
+        assertThat(gaps).containsExactly(0);
+    }
+
+    @Test
+    void when_a_node_becomes_the_leader_after_a_silence_then_the_responses_of_a_majority_end_the_gap()
+            throws Exception {
+        peers.ignoreMessages();
+        peers.restart(Duration.ofMillis(200));
+        List<Integer> gaps = recordGaps();
+
+        peers.followWithoutEntries();
+
+        await().atMost(Group.PATIENCE).until(() -> !gaps.isEmpty());
+        assertThat(peers.node().status().lastApplied()).isZero();
     }
 
     /** A new leader may not know yet what its predecessor committed. */

@@ -6,6 +6,7 @@
 #   NAME  consul, zookeeper, etcd, mariadb, mariadb-11.8, postgresql, mysql-8.0, mysql-8.4, mysql-9, kubernetes, kube-proxy, coredns, chromium, haproxy,
 #         pgbouncer, promtool, mariadb-backup, mysqlbinlog, sshd, sysbench, openssl, curl, jq, cc, shellcheck, namespaces (ip and nft),
 #         actionlint, gh, skopeo, docker-registry, mmdebstrap, newest-jdk, build (a JDK, Maven and basic tools),
+#         consul-template (or else Vault from conda-forge, whose agent embeds it),
 #         mkdocs (with its theme), or packaging (what a release needs); all of them by default
 #
 # Keeps what is installed already, so a second run is quick. Unpacks Consul, MariaDB 11.8, MySQL 9, promtool and
@@ -77,6 +78,7 @@ is_installed() {
     mysql-9) have_program MYSQLD mysqld-9 ;;
     mariadb-backup) has mariadb-backup && has mbstream ;;
     mysqlbinlog) [ -x "$servers/bin/mysqlbinlog" ] ;; # the one on the PATH may be MariaDB's
+    consul-template) have_program CONSUL_TEMPLATE consul-template || have_program VAULT vault ;;
     sshd) has sshd && has ssh ;;
     kubernetes) have_kubernetes ;;
     chromium) have_program CHROMIUM chromium && have_program CHROMEDRIVER chromedriver ;;
@@ -362,7 +364,7 @@ fetch_programs() {
 
 all=(consul zookeeper etcd mariadb mariadb-11.8 postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes kube-proxy coredns chromium haproxy pgbouncer promtool
   openssl curl jq cc shellcheck mariadb-backup mysqlbinlog sshd sysbench namespaces mkdocs packaging
-  actionlint gh skopeo docker-registry mmdebstrap newest-jdk build)
+  consul-template actionlint gh skopeo docker-registry mmdebstrap newest-jdk build)
 [ $# -gt 0 ] || set -- "${all[@]}"
 for name in "$@"; do
   if [ "$name" = -h ] || [ "$name" = --help ]; then
@@ -387,6 +389,7 @@ for name in "$@"; do
     mysql-8.*) has_micromamba "$name" && fetch_mysql_release "${name#mysql-}" ;;
     kubernetes) fetch_programs "$name" 'etcd kubectl kube-apiserver' etcd kubernetes-{server,client}="$kubernetes_release" ;;
     kube-proxy) fetch_programs "$name" kube-proxy "kubernetes-node=$kubernetes_release" ;;
+    consul-template) fetch_programs "$name" vault vault ;; # neither Debian nor conda-forge has the program itself
     newest-jdk) has_micromamba "$name" && fetch_jdk ;;
     etcd | coredns | actionlint) fetch_programs "$name" "$name" "$name" ;;
     mysqlbinlog) has_micromamba "$name" && fetch_mysqlbinlog ;;

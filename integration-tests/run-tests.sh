@@ -82,7 +82,7 @@ case "$suite" in
   raft) servers=(consul zookeeper mariadb postgresql openssl) ;;
   stores) servers=(consul zookeeper etcd kubernetes mariadb postgresql mysql-9 openssl) ;;
   interfaces)
-    servers=(consul mariadb postgresql haproxy pgbouncer chromium kubernetes openssl curl jq)
+    servers=(consul consul-template mariadb postgresql haproxy pgbouncer chromium kubernetes openssl curl jq)
     integration_tags='!(quick | ci | ha | raft | stores)'
     ;;
   *) usage_error "unknown suite '$suite'" ;;

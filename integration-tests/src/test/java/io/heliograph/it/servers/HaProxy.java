@@ -59,6 +59,17 @@ public final class HaProxy implements AutoCloseable {
         reload();
     }
 
+    /** The configuration file. */
+    Path file() {
+        return file;
+    }
+
+    /** A shell command that reloads as Debian's systemd unit does. It fails if the configuration is invalid. */
+    String reloadCommand() {
+        return "'%s' -c -f '%s' && kill -USR2 %d"
+                .formatted(ServerBinaries.haproxy().orElseThrow(), file, process.pid());
+    }
+
     private static void write(Path file, String configuration) {
         try {
             Files.writeString(file, configuration);

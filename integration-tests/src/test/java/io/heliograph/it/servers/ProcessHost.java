@@ -71,6 +71,11 @@ public final class ProcessHost implements ServerHost {
                 .until(() -> !isAlive() && all.stream().noneMatch(ProcessHandle::isAlive));
     }
 
+    /** The id of the process, which must be running. */
+    long pid() {
+        return tree().get(0).pid();
+    }
+
     /** Sends SIGHUP to the process, not to its children. */
     public void hangUp() {
         signal("HUP");

@@ -33,6 +33,15 @@ public final class ServerBinaries {
         return IN_CONTAINERS ? Optional.empty() : find("consul", "CONSUL", "consul");
     }
 
+    static Optional<Path> consulTemplate() {
+        return find("consul-template", "CONSUL_TEMPLATE", "consul-template");
+    }
+
+    /** Its agent embeds consul-template. */
+    static Optional<Path> vault() {
+        return find("consul-template", "VAULT", "vault");
+    }
+
     static Optional<Path> mariadbd(MariaDbServer.Series series) {
         return IN_CONTAINERS ? Optional.empty() : find(series, "MARIADBD", "mariadbd");
     }

@@ -5,7 +5,6 @@ import java.util.List;
 /**
  * A cluster's master for service discovery. Only Consul has services; other stores ignore them.
  *
- * @param id identifies the cluster's registration, whatever its name and tags
  * @param name name of the service, a DNS label
  * @param tags tags of the service
  * @param cluster alias of the cluster
@@ -13,16 +12,16 @@ import java.util.List;
  *     service
  * @param port port of the master
  */
-public record MasterService(String id, String name, List<String> tags, String cluster, String address, int port) {
+public record MasterService(String name, List<String> tags, String cluster, String address, int port) {
 
-    /** Without tags, and with the name as its ID. */
+    /** Without tags. */
     public MasterService(String name, String cluster, String address, int port) {
-        this(name, name, List.of(), cluster, address, port);
+        this(name, List.of(), cluster, address, port);
     }
 
     /** A copy with another name. */
     public MasterService named(String other) {
-        return new MasterService(id, other, tags, cluster, address, port);
+        return new MasterService(other, tags, cluster, address, port);
     }
 
     /** Whether the service must be deregistered from the store. */

@@ -12,7 +12,7 @@ import java.util.List;
  */
 public record ServiceTemplate(String name, List<String> tags) {
 
-    /** Default template of the name. It is always that of the ID, so that a new name replaces the old registration. */
+    /** Default template of the name. */
     public static final String DEFAULT_NAME = ServiceNames.DEFAULT;
 
     /** The default name, without tags. */
@@ -54,7 +54,7 @@ public record ServiceTemplate(String name, List<String> tags) {
     MasterService service(String alias, String address, int port) {
         List<String> filled =
                 tags.stream().map(tag -> tag.replace(ALIAS, alias)).toList();
-        return new MasterService(DEFAULT.nameOf(alias), nameOf(alias), filled, alias, address, port);
+        return new MasterService(nameOf(alias), filled, alias, address, port);
     }
 
     String nameOf(String alias) {

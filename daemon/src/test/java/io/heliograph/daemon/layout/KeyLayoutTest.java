@@ -253,12 +253,7 @@ class KeyLayoutTest {
 
         assertThat(template.service("orders", "10.0.0.1", 3306))
                 .isEqualTo(new MasterService(
-                        "orders-master",
-                        "mysql-primary-orders",
-                        List.of("master", "of-orders"),
-                        "orders",
-                        "10.0.0.1",
-                        3306));
+                        "mysql-primary-orders", List.of("master", "of-orders"), "orders", "10.0.0.1", 3306));
         assertThat(template.nameOf("a".repeat(56))).hasSize(63);
     }
 }

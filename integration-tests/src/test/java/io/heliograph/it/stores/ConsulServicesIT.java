@@ -256,7 +256,7 @@ class ConsulServicesIT {
 
     private static WriteSet renamed(long counter, String address, String name, String... tags) {
         return master("orders", counter, address)
-                .withService(new MasterService("orders-master", name, List.of(tags), "orders", address, 3306));
+                .withService(new MasterService(name, List.of(tags), "orders", address, 3306));
     }
 
     @Test
@@ -288,6 +288,46 @@ class ConsulServicesIT {
 
             reloaded.deliver(List.of(renamed(3, "", "consul")));
             assertThat(addresses("db-orders")).isEmpty();
+        }
+    }
+
+    /** Consul 2.0 rejects a transaction that gives an ID another name. */
+    @Test
+    void when_a_service_is_renamed_then_its_id_changes_too_and_the_old_name_does_not_stay() throws Exception {
+        deliver(master("orders", 1, "10.0.0.1"));
+        try (ConsulStoreAdapter reloaded = open()) {
+            reloaded.deliver(List.of(renamed(2, "10.0.0.2", "db-orders")));
+            List<WriteSet> current = List.of(renamed(3, "10.0.0.3", "db-orders"));
+            reloaded.deliver(current);
+            assertThat(serviceIds()).containsExactly("db-orders");
+            assertThat(reloaded.findServiceDrift(current)).isEmpty();
+
+            // a member that still has the old configuration
+            store.repair(List.of(master("orders", 3, "10.0.0.3")));
+            assertThat(reloaded.findServiceDrift(current))
+                    .containsValue("service orders-master exists, but should not");
+            reloaded.repair(current);
+        }
+        assertThat(serviceIds()).containsExactly("db-orders");
+        assertThat(addresses("db-orders")).containsExactly("10.0.0.3:3306");
+    }
+
+    private List<String> serviceIds() {
+        return read(consul.call("GET", "/v1/catalog/node/heliograph-masters", ""))
+                .path("Services")
+                .findValuesAsText("ID");
+    }
+
+    @Test
+    void when_the_token_may_not_delete_the_old_name_then_the_keys_are_still_written() {
+        deliver(master("orders", 1, "10.0.0.1"));
+        setRules(SERVICES + "\nservice \"orders-master\" { policy = \"read\" }");
+
+        try (ConsulStoreAdapter reloaded = open()) {
+            reloaded.deliver(List.of(renamed(2, "10.0.0.2", "db-orders")));
+
+            assertThat(consul.get("mysql/master/orders")).contains("10.0.0.2:3306");
+            assertThat(reloaded.serviceProblem()).contains("Consul rejects the service 'orders-master'");
         }
     }
 

@@ -7,7 +7,6 @@ import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.MasterService;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
-import io.heliograph.kv.ServiceNames;
 import io.heliograph.kv.WriteSet;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,8 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Publishes masters as Consul services, in the transactions that write their keys. All services belong to one node of
- * the catalog, {@value #NODE}, and each has a fixed ID, so that there is never more than one address, and so that a
- * new name replaces the old one.
+ * the catalog, {@value #NODE}. The ID of a service equals its name, because Consul 2.0 rejects a transaction that
+ * gives an ID another name (hashicorp/consul#23560). A renamed service is therefore deleted and registered again, in
+ * one transaction.
  *
  * <p>Keys matter more than services: if a service cannot be published, its keys are written without it. Before the
  * first write, each service is checked for name conflicts and ACL permissions. A refused service is checked again after
@@ -48,9 +48,9 @@ final class ConsulServices {
      *
      * @param refusal why not; empty if it may
      * @param name the name under which it is written; empty if it is not written
-     * @param isRenamed whether it was registered under another name
+     * @param oldName another service of the cluster, which each write deletes; empty if there is none
      */
-    private record Decision(String refusal, String name, boolean isRenamed, long nanos) {
+    private record Decision(String refusal, String name, String oldName, long nanos) {
 
         boolean isAllowed() {
             return refusal.isEmpty();
@@ -65,7 +65,7 @@ final class ConsulServices {
     /** By the alias of the cluster. */
     private final Map<String, Decision> decisions = new ConcurrentHashMap<>();
 
-    /** The cluster that each service ID belongs to. Two aliases can have the same hash. */
+    /** The cluster that each service name belongs to. Two aliases can have the same hash. */
     private final Map<String, String> holders = new ConcurrentHashMap<>();
 
     /** Clusters whose services were in transactions that Consul rejected. */
@@ -94,20 +94,18 @@ final class ConsulServices {
             decideAll(open);
         } catch (ReadFailure e) {
             // the keys are written regardless; if Consul is down, the read of the keys detects that
-            open.forEach(service -> refuse(service, "no response from Consul's catalog: " + e.getMessage(), Map.of()));
+            open.forEach(service -> refuse(service, "no response from Consul's catalog: " + e.getMessage(), ""));
         }
     }
 
-    private void allow(MasterService service, Map<String, String> registered) {
-        boolean isRenamed =
-                !registered.getOrDefault(service.id(), service.name()).equals(service.name());
-        decisions.put(service.cluster(), new Decision("", service.name(), isRenamed, System.nanoTime()));
+    private void allow(MasterService service, String oldName) {
+        decisions.put(service.cluster(), new Decision("", service.name(), oldName, System.nanoTime()));
     }
 
-    /** @param registered names of the registered services, by ID */
-    private void refuse(MasterService service, String refusal, Map<String, String> registered) {
-        String oldName = rejected.contains(service.cluster()) ? "" : registered.getOrDefault(service.id(), "");
-        decisions.put(service.cluster(), new Decision(refusal, oldName, false, System.nanoTime()));
+    /** @param oldName the name under which the service keeps following the master; empty for none */
+    private void refuse(MasterService service, String refusal, String oldName) {
+        String name = rejected.contains(service.cluster()) ? "" : oldName;
+        decisions.put(service.cluster(), new Decision(refusal, name, "", System.nanoTime()));
     }
 
     private boolean isDecided(String cluster) {
@@ -124,12 +122,36 @@ final class ConsulServices {
      * The services in the catalog.
      *
      * @param isTaken whether another application has registered a node named {@value #NODE}
-     * @param ours names of the services on that node, by ID
-     * @param clusters the clusters that those services were registered for, by ID
+     * @param ours the services on that node
      * @param others services that exist only on other catalog nodes
      */
-    private record Catalog(
-            boolean isTaken, Map<String, String> ours, Map<String, String> clusters, Set<String> others, long nanos) {}
+    private record Catalog(boolean isTaken, Registrations ours, Set<String> others, long nanos) {}
+
+    /** The services on the node {@value #NODE}. */
+    private record Registrations(JsonNode byName, Map<String, List<String>> namesByCluster) {
+
+        static Registrations of(JsonNode node) {
+            Map<String, List<String>> names = new HashMap<>();
+            for (JsonNode each : node.path("Services")) {
+                names.computeIfAbsent(each.path("Meta").path("cluster").asText(), unused -> new ArrayList<>())
+                        .add(each.path("ID").asText());
+            }
+            return new Registrations(node.path("Services"), names);
+        }
+
+        /** The cluster for which the service's name is registered; the service's own cluster if there is none. */
+        String holder(MasterService service) {
+            return byName.path(service.name()).path("Meta").path("cluster").asText(service.cluster());
+        }
+
+        /** Another name that is registered for the service's cluster; empty if there is none. */
+        String oldName(MasterService service) {
+            return namesByCluster.getOrDefault(service.cluster(), List.of()).stream()
+                    .filter(name -> !name.equals(service.name()))
+                    .findFirst()
+                    .orElse("");
+        }
+    }
 
     /** Reads the whole catalog, which can be large: at most once in ten seconds. */
     private Catalog catalog() throws ReadFailure {
@@ -139,17 +161,9 @@ final class ConsulServices {
             Set<String> services = new HashSet<>();
             http.catalog("services").fieldNames().forEachRemaining(services::add);
             JsonNode node = http.catalog("node/" + NODE);
-            Map<String, String> ours = new HashMap<>();
             node.path("Services")
-                    .forEach(each -> ours.put(
-                            each.path("ID").asText(), each.path("Service").asText()));
-            ours.values().forEach(services::remove);
-            Map<String, String> clusters = new HashMap<>();
-            for (JsonNode each : node.path("Services")) {
-                String cluster = each.path("Meta").path("cluster").asText();
-                clusters.put(ServiceNames.of(ServiceNames.DEFAULT, cluster), cluster);
-            }
-            known = new Catalog(!node.isNull() && !isOurs(node), ours, clusters, services, System.nanoTime());
+                    .forEach(each -> services.remove(each.path("Service").asText()));
+            known = new Catalog(!node.isNull() && !isOurs(node), Registrations.of(node), services, System.nanoTime());
             catalog = known;
         }
         return known;
@@ -160,25 +174,27 @@ final class ConsulServices {
         List<MasterService> free = new ArrayList<>();
         for (MasterService service : open) {
             String name = service.name();
-            String holder =
-                    holders.computeIfAbsent(service.id(), id -> now.clusters.getOrDefault(id, service.cluster()));
+            String oldName = now.ours.oldName(service);
+            String holder = holders.computeIfAbsent(name, unused -> now.ours.holder(service));
             if (!holder.equals(service.cluster())) {
                 refuse(
                         service,
-                        "the service ID '" + service.id() + "' belongs to the cluster " + ErrorMessages.oneLine(holder)
+                        "the service '" + name + "' belongs to the cluster " + ErrorMessages.oneLine(holder)
                                 + ": rename " + service.cluster(),
-                        Map.of());
+                        oldName);
             } else if (now.isTaken) {
-                refuse(service, "the catalog has a node '" + NODE + "' that another application registered", Map.of());
-            } else if (name.equals(now.ours.get(service.id())) && !rejected.contains(service.cluster())) {
-                allow(service, now.ours); // already registered, with this token or another member's
+                refuse(service, "the catalog has a node '" + NODE + "' that another application registered", "");
+            } else if (now.ours.byName.has(name) && !rejected.contains(service.cluster())) {
+                allow(service, oldName); // already registered, with this token or another member's
             } else if (now.others.contains(name)) {
-                refuse(service, "another application has registered a service '" + name + "'", now.ours);
+                refuse(service, "another application has registered a service '" + name + "'", oldName);
             } else {
                 free.add(service);
             }
         }
-        int chunk = ConsulTransaction.MAX_OPERATIONS;
+        boolean isRenaming =
+                free.stream().anyMatch(service -> !now.ours.oldName(service).isEmpty());
+        int chunk = ConsulTransaction.MAX_OPERATIONS / (isRenaming ? 2 : 1);
         for (int from = 0; from < free.size(); from += chunk) {
             checkPermission(free.subList(from, Math.min(free.size(), from + chunk)), now.ours);
         }
@@ -189,22 +205,37 @@ final class ConsulServices {
     }
 
     /** Tests the ACL with a dry run: a transaction that registers the services, but whose last operation fails. */
-    private void checkPermission(List<MasterService> services, Map<String, String> registered) throws ReadFailure {
+    private void checkPermission(List<MasterService> services, Registrations registered) throws ReadFailure {
         List<String> operations = new ArrayList<>(List.of(nodeOperation()));
-        services.forEach(each -> operations.add(
-                set(new MasterService(each.id(), each.name(), each.tags(), "", "127.0.0.1", 1), Revision.NONE)));
+        List<MasterService> subjects = new ArrayList<>();
+        for (MasterService each : services) {
+            operations.add(set(new MasterService(each.name(), each.tags(), "", "127.0.0.1", 1), Revision.NONE));
+            subjects.add(each);
+            String oldName = registered.oldName(each);
+            if (!oldName.isEmpty()) {
+                operations.add(delete(each.named(oldName)));
+                subjects.add(each.named(oldName));
+            }
+        }
         operations.add(ConsulTransaction.checkIndex(Owner.KEY, 1));
         Map<Integer, String> errors = http.tryTransaction("[" + String.join(",", operations) + "]");
         errors.remove(operations.size() - 1);
         String nodeError = errors.get(0);
-        for (int i = 0; i < services.size(); i++) {
-            MasterService service = services.get(i);
+        Map<String, String> refusals = new HashMap<>();
+        for (int i = 0; i < subjects.size(); i++) {
+            MasterService service = subjects.get(i);
             String error = nodeError == null ? errors.get(i + 1) : nodeError;
             String what = nodeError == null ? "the service '" + service.name() + "'" : "the node '" + NODE + "'";
-            if (error == null) {
-                allow(service, registered);
+            if (error != null) {
+                refusals.putIfAbsent(service.cluster(), "Consul rejects " + what + ": " + ErrorMessages.oneLine(error));
+            }
+        }
+        for (MasterService service : services) {
+            String refusal = refusals.get(service.cluster());
+            if (refusal == null) {
+                allow(service, registered.oldName(service));
             } else {
-                refuse(service, "Consul rejects " + what + ": " + ErrorMessages.oneLine(error), registered);
+                refuse(service, refusal, registered.oldName(service));
             }
         }
     }
@@ -236,14 +267,11 @@ final class ConsulServices {
         if (service == null) {
             return List.of();
         }
-        if (service.isRemoved()) {
-            return List.of(delete(service));
-        }
-        // without the deletion, blocking queries for the old name do not wake, and keep the old master (Consul 1.8)
+        String write = service.isRemoved() ? delete(service) : set(service, set.revision());
         Decision decision = decisions.get(service.cluster());
-        return decision != null && decision.isRenamed()
-                ? List.of(delete(service), set(service, set.revision()))
-                : List.of(set(service, set.revision()));
+        return decision == null || decision.oldName().isEmpty()
+                ? List.of(write)
+                : List.of(delete(service.named(decision.oldName())), write);
     }
 
     /** The write set's service under the name that may be written. */
@@ -276,7 +304,7 @@ final class ConsulServices {
 
     private static String operation(String verb, MasterService service, String fields) {
         return "{\"Service\":{\"Verb\":\"" + verb + "\",\"Node\":\"" + NODE + "\",\"Service\":{\"ID\":"
-                + quoted(service.id()) + ",\"Service\":" + quoted(service.name()) + fields + "}}}";
+                + quoted(service.name()) + ",\"Service\":" + quoted(service.name()) + fields + "}}}";
     }
 
     /** As {@link io.heliograph.kv.StoreAdapter#findServiceDrift}. */
@@ -294,10 +322,18 @@ final class ConsulServices {
         if (delivered.stream().noneMatch(set -> written(set).isPresent())) {
             return drift;
         }
-        JsonNode registered = http.catalog("node/" + NODE).path("Services");
+        Registrations registered = Registrations.of(http.catalog("node/" + NODE));
         for (WriteSet set : delivered) {
+            // a member that still has the old configuration can register the old name again
+            set.service().filter(service -> isAllowed(service.cluster())).ifPresent(service -> {
+                String oldName = registered.oldName(service);
+                allow(service, oldName);
+                if (!oldName.isEmpty()) {
+                    drift.put(set.head(), "service " + oldName + " exists, but should not");
+                }
+            });
             written(set)
-                    .flatMap(service -> compare(set, service, registered.path(service.id())))
+                    .flatMap(service -> compare(set, service, registered.byName.path(service.name())))
                     .ifPresent(difference -> drift.put(set.head(), difference));
         }
         return drift;

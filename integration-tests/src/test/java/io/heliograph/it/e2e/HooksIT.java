@@ -10,7 +10,6 @@ import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.TestCredentials;
 import io.heliograph.it.servers.Documentation;
-import io.heliograph.it.servers.PostgresServer;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -189,7 +188,7 @@ class HooksIT {
     }
 
     @Test
-    void when_patroni_changes_a_role_then_only_a_primary_is_published_with_its_timeline() throws Exception {
+    void when_patroni_changes_a_role_then_only_a_primary_is_published_with_its_generation() throws Exception {
         HttpServer patroni = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         int[] requests = {0};
         patroni.createContext("/primary", exchange -> {
@@ -198,6 +197,10 @@ class HooksIT {
             String server = requests[0] > 4
                     ? "\"role\": \"master\", \"timeline\": 5"
                     : "\"role\": \"replica\", \"timeline\": 4";
+            if (requests[0] != 5) {
+                // from the year 2039, so it exceeds a signed 64-bit number; Patroni omits it during a bootstrap
+                server += ", \"database_system_identifier\": \"9448928055295999999\"";
+            }
             byte[] body = ("{\"state\": \"running\", " + server + ", \"xlog\": {\"location\": 1}}")
                     .getBytes(StandardCharsets.UTF_8);
             exchange.sendResponseHeaders(requests[0] > 2 ? 200 : 503, body.length);
@@ -212,26 +215,19 @@ class HooksIT {
             assertThat(requests[0]).isZero();
             assertDone(run(api, "heliograph-patroni", "127.0.0.5:5432", "on_role_change", "master", "pg"));
             assertMaster("pg", "127.0.0.5:5432");
-            assertThat(publish("pg", "127.0.0.6:5432", "5").exitCode())
-                    .as("another master of the same timeline")
-                    .isEqualTo(1);
+            assertThat(publish("pg", "127.0.0.6:5432", "2200000000000005").stderr())
+                    .as("another master of the same generation")
+                    .contains("already got a master of generation 2200000000000005;");
         } finally {
             patroni.stop(0);
         }
     }
 
     @Test
-    void when_repmgr_has_promoted_a_server_then_it_is_published_with_its_timeline() throws Exception {
-        try (PostgresServer server = PostgresServer.start()) {
-            Map<String, String> login =
-                    Map.of("PGHOST", "127.0.0.1", "PGUSER", server.user(), "PGPASSWORD", server.password());
-            String address = server.address();
-            assertDone(run(login, "heliograph-repmgr", "rep", address, "standby_promote", "0"));
-            assertDone(run(login, "heliograph-repmgr", "rep", address, "standby_register", "1"));
-            assertThat(group.awaitLeader().get("/v1/clusters/rep").status()).isEqualTo(404);
-            assertDone(run(login, "heliograph-repmgr", "rep", address, "standby_promote", "1"));
-            assertMaster("rep", address);
-            assertThat(publish("rep", "127.0.0.6:5432", "1").exitCode()).isEqualTo(1);
-        }
+    void when_repmgr_reports_a_failed_promotion_or_another_event_then_nothing_is_published() throws Exception {
+        assertDone(run(Map.of(), "heliograph-repmgr", "rep", "127.0.0.1:1", "standby_promote", "0"));
+        assertDone(run(Map.of(), "heliograph-repmgr", "rep", "127.0.0.1:1", "standby_register", "1"));
+
+        assertThat(group.awaitLeader().get("/v1/clusters/rep").status()).isEqualTo(404);
     }
 }

@@ -26,7 +26,8 @@ class HostileTimelineIT {
                 "psql",
                 "echo '" + timeline + "'",
                 "curl",
-                "echo '{\"role\":\"primary\",\"timeline\":" + timeline + "}'; echo 200");
+                "echo '{\"role\":\"primary\",\"database_system_identifier\":\"7000000000000000000\",\"timeline\":"
+                        + timeline + "}'; echo 200");
         for (Map.Entry<String, String> program : programs.entrySet()) {
             Path script = Files.writeString(directory.resolve(program.getKey()), "#!/bin/sh\n" + program.getValue());
             assertThat(script.toFile().setExecutable(true)).isTrue();

@@ -7,13 +7,13 @@
 #         pgbouncer, promtool, mariadb-backup, mysqlbinlog, sshd, sysbench, openssl, curl, jq, cc, shellcheck, namespaces (ip and nft),
 #         actionlint, gh, skopeo, docker-registry, mmdebstrap, newest-jdk, build (a JDK, Maven and basic tools),
 #         consul-template (or else Vault from conda-forge, whose agent embeds it),
-#         mkdocs (with its theme), or packaging (what a release needs); all of them by default
+#         patroni, repmgr, etcd-3.5, haproxy-3.2, mkdocs (with its theme), or packaging (what a release needs); all of them by default
 #
 # Keeps what is installed already, so a second run is quick. Unpacks Consul, MariaDB 11.8, MySQL 9, promtool and
-# docker-registry from Debian into integration-tests/.servers. MySQL 8, etcd, CoreDNS, Kubernetes, actionlint and the
-# newest JDK go there too, from conda-forge, and need micromamba. The others are Debian packages and need root, or sudo
-# without a password. If a server cannot be installed, its tests print "skipped: needs ..."; with CI=true the exit code
-# is 1. Starts no services.
+# docker-registry from Debian into integration-tests/.servers, as well as etcd 3.5 and HAProxy 3.2. MySQL 8, etcd 3.4,
+# CoreDNS, Kubernetes, actionlint and the newest JDK go there too, from conda-forge, and need micromamba. The others are
+# Debian packages and need root, or sudo without a password. If a server cannot be installed, its tests print
+# "skipped: needs ..."; with CI=true the exit code is 1. Starts no services.
 set -uo pipefail
 
 here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
@@ -24,6 +24,8 @@ policy_mark="written by Heliograph's install-servers.sh"
 consul_suite=bullseye
 mariadb_suite=trixie
 mysql_suite=sid
+etcd_suite=trixie
+haproxy_suite=sid
 kubernetes_release=1.34
 jdk_release=25
 
@@ -76,6 +78,8 @@ is_installed() {
     mysql-8.0) have_program MYSQLD_V8_0 mysqld-8.0 ;;
     mysql-8.4) have_program MYSQLD_V8_4 mysqld-8.4 ;;
     mysql-9) have_program MYSQLD mysqld-9 ;;
+    etcd-3.5) have_program ETCD_V3_5 "$1" ;;
+    haproxy-3.2) have_program HAPROXY_V3_2 "$1" ;;
     mariadb-backup) has mariadb-backup && has mbstream ;;
     mysqlbinlog) [ -x "$servers/bin/mysqlbinlog" ] ;; # the one on the PATH may be MariaDB's
     consul-template) have_program CONSUL_TEMPLATE consul-template || have_program VAULT vault ;;
@@ -314,6 +318,26 @@ END
   }
 }
 
+# Takes a newer version of a program from another suite. $1: its name, as PROGRAM-SERIES; $2: the suite; $3: the package;
+# $4: the program's directory in /usr; $5: the option that prints its version.
+fetch_series() {
+  local name="$1" suite="$2"
+  say "downloading $name"
+  unpack_with_libraries "$servers/$name" "$suite" "$3"
+  cat >"$servers/bin/$name" <<END
+#!/bin/sh
+# Runs the program with the libraries that belong to it. HAProxy executes argv[0] again when it reloads.
+usr="\$(dirname "\$(dirname "\$(readlink -f "\$0")")")/$name/usr"
+libraries="\$usr/lib/\$(uname -m)-linux-gnu"
+exec "\$libraries"/ld-linux-*.so.* --library-path "\$libraries" --argv0 "\$0" "\$usr/$4/${name%-*}" "\$@"
+END
+  chmod +x "$servers/bin/$name"
+  [[ "$("$servers/bin/$name" "$5" 2>&1 | tee -a "$log")" == *" ${name##*-}."* ]] || {
+    say "cannot run $name, or Debian's suite $suite has another version: see $log"
+    rm -rf "${servers:?}/bin/$name" "${servers:?}/$name"
+  }
+}
+
 has_micromamba() { has micromamba || { say "cannot download $1: needs micromamba" && return 1; }; }
 
 # Debian has no older MySQL, but conda-forge has. $1: the release series.
@@ -364,7 +388,7 @@ fetch_programs() {
 
 all=(consul zookeeper etcd mariadb mariadb-11.8 postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes kube-proxy coredns chromium haproxy pgbouncer promtool
   openssl curl jq cc shellcheck mariadb-backup mysqlbinlog sshd sysbench namespaces mkdocs packaging
-  consul-template actionlint gh skopeo docker-registry mmdebstrap newest-jdk build)
+  consul-template actionlint gh skopeo docker-registry mmdebstrap newest-jdk build patroni repmgr etcd-3.5 haproxy-3.2)
 [ $# -gt 0 ] || set -- "${all[@]}"
 for name in "$@"; do
   if [ "$name" = -h ] || [ "$name" = --help ]; then
@@ -386,6 +410,8 @@ for name in "$@"; do
     docker-registry) is_debian && unpack_program "$name" "$name" ;;
     mariadb-11.8) is_debian && fetch_mariadb ;;
     mysql-9) is_debian && fetch_mysql ;;
+    etcd-3.5) is_debian && fetch_series "$name" "$etcd_suite" etcd-server bin --version ;;
+    haproxy-3.2) is_debian && fetch_series "$name" "$haproxy_suite" haproxy sbin -v ;;
     mysql-8.*) has_micromamba "$name" && fetch_mysql_release "${name#mysql-}" ;;
     kubernetes) fetch_programs "$name" 'etcd kubectl kube-apiserver' etcd kubernetes-{server,client}="$kubernetes_release" ;;
     kube-proxy) fetch_programs "$name" kube-proxy "kubernetes-node=$kubernetes_release" ;;
@@ -395,6 +421,7 @@ for name in "$@"; do
     mysqlbinlog) has_micromamba "$name" && fetch_mysqlbinlog ;;
     mariadb-backup) packages+=(mariadb-backup) ;;
     sshd) packages+=(openssh-server openssh-client) ;;
+    patroni) packages+=(patroni python3-etcd) ;;
     mariadb) packages+=(mariadb-server) ;;
     chromium) packages+=(chromium chromium-driver) ;;
     mkdocs) packages+=(mkdocs mkdocs-material) ;;

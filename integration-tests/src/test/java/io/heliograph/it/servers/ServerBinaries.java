@@ -10,13 +10,15 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.apache.zookeeper.Version;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 
 /**
  * Finds servers on this machine: by environment variable, then where {@code install-servers.sh} unpacks them, then on
  * the PATH and in Debian's directories. With {@code -Dheliograph.servers=containers}, it finds no store and no
- * database, so that each runs in a container.
+ * database, so that each runs in a container. With {@code -Dheliograph.servers=current}, it finds newer versions of
+ * etcd, ZooKeeper and HAProxy than those of Debian 12, and fails if a server reports another version.
  */
 public final class ServerBinaries {
     private static final List<Path> DEBIAN_BIN = Stream.of("/usr/local/bin", "/usr/bin", "/usr/local/sbin", "/usr/sbin")
@@ -25,6 +27,7 @@ public final class ServerBinaries {
     private static final Path POSTGRES_VERSIONS = Path.of("/usr/lib/postgresql");
     private static final Path JAVA_LIBRARIES = Path.of("/usr/share/java");
     private static final boolean IN_CONTAINERS = "containers".equals(System.getProperty("heliograph.servers"));
+    private static final boolean CURRENT = "current".equals(System.getProperty("heliograph.servers"));
     private static final String ZOOKEEPER_MAIN = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
 
     private ServerBinaries() {}
@@ -105,6 +108,10 @@ public final class ServerBinaries {
         if (IN_CONTAINERS) {
             return Optional.empty();
         }
+        if (CURRENT) {
+            requireSeries("zookeeper", "3.9", "version " + Version.getFullVersion());
+            return Optional.of(System.getProperty("java.class.path"));
+        }
         requireListed("zookeeper");
         String given = System.getenv("ZOOKEEPER_CLASSPATH");
         if (given != null) {
@@ -140,11 +147,20 @@ public final class ServerBinaries {
     }
 
     static Optional<Path> haproxy() {
-        return find("haproxy", "HAPROXY", "haproxy");
+        return CURRENT ? findSeries("haproxy", "3.2", "HAPROXY_V3_2", "-v") : find("haproxy", "HAPROXY", "haproxy");
     }
 
     static Optional<Path> pgbouncer() {
         return find("pgbouncer", "PGBOUNCER", "pgbouncer");
+    }
+
+    /** Patroni, with {@code patronictl} beside it. */
+    public static Path patroni() {
+        return find("patroni", "PATRONI", "patroni").orElseThrow(() -> missing("patroni"));
+    }
+
+    public static Path repmgr() {
+        return find("repmgr", "REPMGR", "repmgr").orElseThrow(() -> missing("repmgr"));
     }
 
     static Optional<Path> curl() {
@@ -173,7 +189,7 @@ public final class ServerBinaries {
     }
 
     static Optional<Path> etcd() {
-        return find("etcd", "ETCD", "etcd");
+        return CURRENT ? findSeries("etcd", "3.5", "ETCD_V3_5", "--version") : find("etcd", "ETCD", "etcd");
     }
 
     static Optional<Path> coreDns() {
@@ -233,6 +249,20 @@ public final class ServerBinaries {
                 .map(directory -> directory.resolve(name))
                 .filter(Files::isExecutable)
                 .findFirst();
+    }
+
+    private static Optional<Path> findSeries(String program, String series, String variable, String versionOption) {
+        String name = program + "-" + series;
+        Path file = find(name, variable, name).orElseThrow(() -> missing(name));
+        requireSeries(program, series, Commands.run(List.of(file.toString(), versionOption)));
+        return Optional.of(file);
+    }
+
+    private static void requireSeries(String program, String series, String reported) {
+        String firstLine = reported.lines().findFirst().orElse("");
+        if (!firstLine.contains(" " + series + ".")) {
+            throw new IllegalStateException("needs " + program + " " + series + ", but found " + firstLine);
+        }
     }
 
     private static void requireExecutable(String variable, Path file) {

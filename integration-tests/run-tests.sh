@@ -4,8 +4,8 @@
 #   integration-tests/run-tests.sh [SUITE] [--test CLASS[#METHOD]] [--seed N] [--histories N] [--lint] [--no-install] [--no-build]
 #                                  [-DNAME=VALUE...]
 #
-#   SUITE          quick (the default): the first tier; ci: what .ci/run adds to it; ha, raft, stores or interfaces: the JUnit tests
-#                  of that part of .ci/nightly. CONTRIBUTING.md says what each contains
+#   SUITE          quick (the default): the first tier; ci: what .ci/run adds to it; ha, raft, stores, interfaces or
+#                  current-servers: the JUnit tests of that part of .ci/nightly. CONTRIBUTING.md says what each contains
 #   --test T       run only this class or method, whatever its suite; SUITE still chooses the servers it may use, and the defaults below
 #   --seed N       seed of the fuzzers and of each simulation's first history; 0 in quick and ci, otherwise random, and printed.
 #                  A jqwik property draws its own seed, and prints it when it fails
@@ -82,8 +82,12 @@ case "$suite" in
   raft) servers=(consul zookeeper mariadb postgresql openssl) ;;
   stores) servers=(consul zookeeper etcd kubernetes mariadb postgresql mysql-9 openssl) ;;
   interfaces)
-    servers=(consul consul-template mariadb postgresql haproxy pgbouncer chromium kubernetes openssl curl jq)
+    servers=(consul consul-template mariadb postgresql haproxy pgbouncer chromium kubernetes openssl curl jq etcd patroni repmgr)
     integration_tags='!(quick | ci | ha | raft | stores)'
+    ;;
+  current-servers) # repeats tests of the other suites; ZooKeeper comes from the tests' own libraries
+    servers=(etcd-3.5 haproxy-3.2 consul consul-template mariadb postgresql pgbouncer openssl)
+    integration_tags="$suite"
     ;;
   *) usage_error "unknown suite '$suite'" ;;
 esac
@@ -97,6 +101,7 @@ if [ "$suite" != quick ] && [ "$suite" != ci ]; then
 fi
 properties+=("-Dtests.seed=${seed:-0}" "-Dtests.histories=${histories:-few}")
 properties+=("-Dtests.servers=$(IFS=, && echo "${servers[*]}")")
+[ "$suite" != current-servers ] || properties+=(-Dheliograph.servers=current)
 
 reports() {
   find "$root" -path '*/target/*-reports/TEST-*.xml' -not -path '*/.servers/*' -type f "$@"

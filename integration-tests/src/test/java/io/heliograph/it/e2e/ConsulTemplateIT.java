@@ -1,5 +1,6 @@
 package io.heliograph.it.e2e;
 
+import org.junit.jupiter.api.Tag;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the templates in {@value #GUIDE} with consul-template and HAProxy. Each proxy serves the clusters {@code orders}
  * and {@code users}. Database servers are numbered from 1, the initial master.
  */
+@Tag("current-servers")
 class ConsulTemplateIT {
 
     private static final String GUIDE = "docs/how-to/connect/consul-template.md";

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
@@ -48,6 +49,7 @@ import org.junit.jupiter.api.TestMethodOrder;
  * only one.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Tag("current-servers")
 class HaProxyIT {
 
     private static final int FAILOVERS = Integer.getInteger("heliograph.proxy.failovers", 30);

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 /** etcd with the role on its page. */
 @Tag("standalone")
 @Tag("stores")
+@Tag("current-servers")
 class DocumentedEtcdIT extends DocumentedStoreContract {
 
     @AutoClose

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 /** ZooKeeper with a read-only root, and the ACL on its page. */
 @Tag("standalone")
 @Tag("stores")
+@Tag("current-servers")
 class DocumentedZooKeeperIT extends DocumentedStoreContract {
 
     private static final String LOGIN = "helio:secret";

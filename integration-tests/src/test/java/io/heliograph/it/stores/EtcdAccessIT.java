@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
 /** An etcd with mutual TLS, users and roles. */
 @Tag("standalone")
 @Tag("stores")
+@Tag("current-servers")
 class EtcdAccessIT {
     private static final int PORT = FreePorts.next();
 

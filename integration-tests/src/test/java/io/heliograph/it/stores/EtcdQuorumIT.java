@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 /** An etcd cluster of three members. */
 @Tag("standalone")
 @Tag("stores")
+@Tag("current-servers")
 class EtcdQuorumIT {
     private static final String HEAD = "mysql/master/orders";
 

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 
 @Tag("standalone")
 @Tag("ci")
+@Tag("current-servers")
 class EtcdStoreIT extends ServerStoreContract {
     private final EtcdServer etcd = EtcdServer.start();
 

@@ -43,6 +43,7 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("standalone")
 @Tag("stores")
+@Tag("current-servers")
 class ZooKeeperAccessIT {
 
     private static final Owner OWNER = new Owner("orders");

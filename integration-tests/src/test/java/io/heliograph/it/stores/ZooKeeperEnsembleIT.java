@@ -32,6 +32,7 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("standalone")
 @Tag("stores")
+@Tag("current-servers")
 class ZooKeeperEnsembleIT {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);

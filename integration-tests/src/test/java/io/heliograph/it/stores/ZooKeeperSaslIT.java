@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A server that requires SASL. */
 @Tag("standalone")
 @Tag("stores")
+@Tag("current-servers")
 class ZooKeeperSaslIT {
 
     private static StoreAdapter open(ZooKeeperServer server, ZooKeeperAccessSettings access) {

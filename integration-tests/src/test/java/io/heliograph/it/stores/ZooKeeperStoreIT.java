@@ -24,6 +24,7 @@ import org.junit.jupiter.api.Test;
 
 @Tag("standalone")
 @Tag("ci")
+@Tag("current-servers")
 class ZooKeeperStoreIT extends ServerStoreContract {
 
     /** With {@link #TIMEOUT}, a session expires after four seconds. */

@@ -33,6 +33,7 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Tag("standalone")
 @Tag("stores")
+@Tag("current-servers")
 class ZooKeeperTlsIT {
 
     private static final Duration TIMEOUT = Patience.seconds(5);

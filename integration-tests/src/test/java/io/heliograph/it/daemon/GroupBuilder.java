@@ -19,6 +19,7 @@ public final class GroupBuilder {
     private Duration electionTimeout = Duration.ofMillis(750);
     private Duration snapshotAfterFailover = Duration.ofSeconds(10);
     private boolean relays;
+    private Duration roundTrip = Duration.ZERO;
     private Map<String, String> environment = Map.of();
     private Map<String, Object> topology = Map.of();
     private Map<String, Object> hooks = Map.of();
@@ -117,6 +118,12 @@ public final class GroupBuilder {
         return this;
     }
 
+    /** As {@link #withRaftRelays}, and the relays add this round-trip time. */
+    public GroupBuilder withRoundTrip(Duration time) {
+        roundTrip = time;
+        return withRaftRelays();
+    }
+
     /** Prepares the group without starting a node. */
     public HeliographGroup build() {
         if (ids.size() > 1) {
@@ -124,7 +131,7 @@ public final class GroupBuilder {
         }
         Map<String, Ports> ports = new LinkedHashMap<>();
         ids.forEach(id -> ports.put(id, new Ports(FreePorts.next(), FreePorts.next())));
-        NodeLinks links = new NodeLinks();
+        NodeLinks links = new NodeLinks(roundTrip);
         Map<String, HeliographNode> nodes = new LinkedHashMap<>();
         for (String id : ids) {
             Map<String, Ports> reachable = relays ? links.relaysFrom(id, ports) : ports;

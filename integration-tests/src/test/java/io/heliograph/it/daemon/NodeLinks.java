@@ -1,6 +1,7 @@
 package io.heliograph.it.daemon;
 
 import io.heliograph.testing.FreePorts;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,11 @@ final class NodeLinks implements AutoCloseable {
 
     private final List<Link> links = new ArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
+    private final Duration roundTrip;
+
+    NodeLinks(Duration roundTrip) {
+        this.roundTrip = roundTrip;
+    }
 
     /** Starts relays from one node to the others. Returns the ports that this node must use instead of theirs. */
     Map<String, Ports> relaysFrom(String from, Map<String, Ports> ports) {
@@ -27,7 +33,7 @@ final class NodeLinks implements AutoCloseable {
     }
 
     private int relay(String from, String to, int targetPort) {
-        TcpRelay relay = TcpRelay.start(FreePorts.next(), targetPort);
+        TcpRelay relay = TcpRelay.start(FreePorts.next(), targetPort, roundTrip);
         links.add(new Link(from, to, relay));
         return relay.port();
     }

@@ -12,8 +12,12 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -33,6 +37,7 @@ public final class TcpRelay implements AutoCloseable {
     private static final int CHUNK = 16 * 1024;
 
     private final int targetPort;
+    private final Duration roundTrip;
     private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
     private final FullBacklog backlog;
     private final Object lock = new Object();
@@ -46,17 +51,23 @@ public final class TcpRelay implements AutoCloseable {
     private State state = State.OPEN;
     private boolean accepting;
 
-    private TcpRelay(ServerSocket listener, int targetPort) {
+    private TcpRelay(ServerSocket listener, int targetPort, Duration roundTrip) {
+        this.roundTrip = roundTrip;
         this.targetPort = targetPort;
         this.backlog = new FullBacklog(listener);
     }
 
     /** Starts a relay between two ports of 127.0.0.1. A listen port of 0 selects a free one. */
     public static TcpRelay start(int listenPort, int targetPort) {
+        return start(listenPort, targetPort, Duration.ZERO);
+    }
+
+    /** Starts a relay that delays each direction by half of the round-trip time, also after {@link #heal}. */
+    static TcpRelay start(int listenPort, int targetPort, Duration roundTrip) {
         try {
             ServerSocket listener = new ServerSocket(listenPort, FullBacklog.SIZE, InetAddress.getLoopbackAddress());
             listener.setSoTimeout(ACCEPT_MILLIS);
-            TcpRelay relay = new TcpRelay(listener, targetPort);
+            TcpRelay relay = new TcpRelay(listener, targetPort, roundTrip);
             relay.thread("accept", () -> relay.acceptAll(listener));
             return relay;
         } catch (IOException e) {
@@ -249,11 +260,12 @@ public final class TcpRelay implements AutoCloseable {
      * @param own remaining bytes of this connection in both directions
      */
     private void pump(Socket from, Socket to, boolean fromServer, AtomicLong own) {
-        byte[] chunk = new byte[CHUNK];
         try {
             InputStream in = from.getInputStream();
+            Chunks chunks = roundTrip.isZero() ? () -> read(in) : delayed(in);
             OutputStream out = to.getOutputStream();
-            for (int length = in.read(chunk); length >= 0; length = in.read(chunk)) {
+            for (byte[] chunk = chunks.next(); chunk.length > 0; chunk = chunks.next()) {
+                int length = chunk.length;
                 awaitOpen();
                 if (fromServer && responseDelayMillis > 0) {
                     TimeUnit.MILLISECONDS.sleep(responseDelayMillis);
@@ -281,6 +293,36 @@ public final class TcpRelay implements AutoCloseable {
         } finally {
             end(from, to);
         }
+    }
+
+    private interface Chunks {
+        /** Waits for data; returns none at the end of the stream. */
+        byte[] next() throws IOException, InterruptedException;
+    }
+
+    private static byte[] read(InputStream in) throws IOException {
+        byte[] buffer = new byte[CHUNK];
+        return Arrays.copyOf(buffer, Math.max(0, in.read(buffer)));
+    }
+
+    /** Reads ahead on another thread, so that the delays of consecutive chunks do not add up. */
+    private Chunks delayed(InputStream in) {
+        BlockingQueue<Map.Entry<Long, byte[]>> inFlight = new LinkedBlockingQueue<>();
+        thread("distance", () -> {
+            try {
+                for (byte[] chunk = read(in); chunk.length > 0; chunk = read(in)) {
+                    inFlight.add(Map.entry(System.nanoTime(), chunk));
+                }
+            } catch (IOException e) {
+                // a reset ends the stream, too
+            }
+            inFlight.add(Map.entry(System.nanoTime(), new byte[0]));
+        });
+        return () -> {
+            Map.Entry<Long, byte[]> sent = inFlight.take();
+            TimeUnit.NANOSECONDS.sleep(sent.getKey() + roundTrip.toNanos() / 2 - System.nanoTime());
+            return sent.getValue();
+        };
     }
 
     private void awaitOpen() {

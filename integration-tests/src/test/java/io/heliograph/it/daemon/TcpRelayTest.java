@@ -10,6 +10,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -39,6 +40,19 @@ class TcpRelayTest {
         try (Socket socket = connect()) {
             assertThat(sendAndReceive(socket, 'a')).isEqualTo('a');
             assertThat(sendAndReceive(socket, 'b')).isEqualTo('b');
+        }
+    }
+
+    @Test
+    void when_it_has_a_round_trip_time_then_responses_take_that_long_even_after_healing() throws IOException {
+        relay.close();
+        relay = TcpRelay.start(0, echo.getLocalPort(), Duration.ofMillis(70));
+        relay.heal();
+        try (Socket socket = connect()) {
+            assertThat(sendAndReceive(socket, 'a')).isEqualTo('a');
+            long sent = System.nanoTime();
+            assertThat(sendAndReceive(socket, 'b')).isEqualTo('b');
+            assertThat(Duration.ofNanos(System.nanoTime() - sent)).isGreaterThanOrEqualTo(Duration.ofMillis(70));
         }
     }
 

@@ -1,22 +1,19 @@
 package io.heliograph.it.faults;
 
 import io.heliograph.it.servers.ConsulServer;
-import io.heliograph.it.servers.ConsulServer.Stored;
 import io.heliograph.it.servers.EtcdServer;
 import io.heliograph.it.servers.RealServer;
+import io.heliograph.it.watch.StoreWatch;
+import io.heliograph.it.watch.StoreWatch.View;
+import io.heliograph.it.watch.WriteSetChecker.Anomaly;
+import io.heliograph.it.watch.WriteSetChecker.Kind;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.PreparedStatement;
-import java.sql.ResultSet;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Properties;
-import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
@@ -45,10 +42,10 @@ final class FaultStores implements AutoCloseable {
      * @param data returns the data directory of a node id
      */
     FaultStores(Network network, List<String> nodes, Function<String, Path> data, Findings findings) {
+        Consumer<Anomaly> report = anomaly -> findings.add(violation(anomaly));
         for (String node : nodes) {
-            Path file = data.apply(node).resolve("heliograph.db");
             StoreWatch watch =
-                    new StoreWatch("the internal store of " + node, prefix -> readRows(file, prefix), findings);
+                    new StoreWatch("the internal store of " + node, StoreWatch.internalStore(data.apply(node)), report);
             internal.put(node, watch);
             watches.add(watch);
         }
@@ -59,7 +56,7 @@ final class FaultStores implements AutoCloseable {
                             "consul",
                             consul,
                             Map.entry("url", consul.url()),
-                            new StoreWatch("the Consul of " + node, consul::entries, findings),
+                            new StoreWatch("the Consul of " + node, consul::entries, report),
                             consul::deleteAll)));
             if (EtcdServer.isInstalled()) {
                 EtcdServer etcd = EtcdServer.startAt(network.commandPrefix(node), network.host(node));
@@ -67,7 +64,7 @@ final class FaultStores implements AutoCloseable {
                         "etcd",
                         etcd,
                         Map.entry("endpoints", List.of(etcd.url())),
-                        new StoreWatch("the etcd of " + node, etcd::entries, findings),
+                        new StoreWatch("the etcd of " + node, etcd::entries, report),
                         etcd::deleteAll));
             }
             external.put(node, stores);
@@ -78,6 +75,11 @@ final class FaultStores implements AutoCloseable {
                     of(nodes.get(0)).stream().anyMatch(store -> store.type().equals(type));
             System.out.println("stores: " + (isRunning ? type + " next to each node" : "skipped: needs " + type));
         }
+    }
+
+    private static Violation violation(Anomaly anomaly) {
+        String text = anomaly.kind() + " " + anomaly.description();
+        return anomaly.kind() == Kind.DIVERGENT ? Violation.divergent(text) : Violation.other(text);
     }
 
     /** The {@code stores} section in the configuration of a node. */
@@ -102,24 +104,6 @@ final class FaultStores implements AutoCloseable {
         return external.getOrDefault(node, List.of());
     }
 
-    /** Opens the file for each read, because a wipe replaces it. */
-    private static Map<String, Stored> readRows(Path file, String prefix) throws SQLException {
-        Properties properties = new Properties();
-        properties.setProperty("open_mode", "1");
-        try (Connection connection = DriverManager.getConnection("jdbc:sqlite:" + file, properties);
-                PreparedStatement select = connection.prepareStatement(
-                        "select store_key, store_value, revision from kv_store where store_key like ?")) {
-            select.setString(1, prefix + "%");
-            Map<String, Stored> found = new TreeMap<>();
-            try (ResultSet rows = select.executeQuery()) {
-                while (rows.next()) {
-                    found.put(rows.getString(1), new Stored(rows.getString(2), rows.getLong(3), 0));
-                }
-            }
-            return found;
-        }
-    }
-
     /** Deletes the data of a node, including its internal store. */
     void wipe(String node, Runnable deletion) {
         Objects.requireNonNull(internal.get(node)).wipe(deletion);
@@ -133,7 +117,15 @@ final class FaultStores implements AutoCloseable {
 
     /** Number of distinct cluster states that all watches have checked. */
     int views() {
-        return watches.stream().mapToInt(StoreWatch::views).sum();
+        return watches.stream().mapToInt(watch -> watch.views().size()).sum();
+    }
+
+    /** The masters that were seen in all stores of a node. */
+    List<View> viewsOf(String node) {
+        List<View> views =
+                new ArrayList<>(Objects.requireNonNull(internal.get(node)).views());
+        of(node).forEach(store -> views.addAll(store.watch().views()));
+        return views;
     }
 
     void startWatching() {

@@ -10,7 +10,7 @@ import java.util.TreeMap;
 
 /**
  * Checks what a reader sees of one database cluster's keys: revisions only rise, a revision has one value, and every
- * view is one whole write set. The views must be passed in the order in which they were read. Threads: any.
+ * view is one whole write set with a master. The views must be passed in the order in which they were read. Threads: any.
  */
 public final class WriteSetChecker {
     private static final int MAX_ANOMALIES = 20;
@@ -22,6 +22,8 @@ public final class WriteSetChecker {
     public enum Kind {
         /** All keys are gone. */
         LOST,
+        /** The head key is empty, which only the settings that blank a master may cause. */
+        EMPTY,
         /** A key is missing or unknown, or the keys belong to different write sets. */
         PARTIAL,
         /** The revision is lower than one that was seen earlier. */
@@ -85,7 +87,9 @@ public final class WriteSetChecker {
                 && view.keySet().equals(PARTS)
                 && view.values().stream().allMatch(part -> part.flags() == own.flags())
                 && own.value().equals(value(view, "/hostname") + ":" + value(view, "/port"));
-        if (!whole) {
+        if (own != null && own.value().isEmpty()) {
+            found.add(anomaly(Kind.EMPTY, "no master", view));
+        } else if (!whole) {
             found.add(anomaly(Kind.PARTIAL, "not one whole write set", view));
         }
         if (own == null) {

@@ -46,6 +46,18 @@ class WriteSetCheckerTest {
     }
 
     @Test
+    void when_the_keys_are_empty_between_two_masters_then_it_is_reported() {
+        Map<String, Stored> blank = master("", "", 10);
+        blank.put(HEAD, new Stored("", 10, 1));
+        check(master("db1", "3306", 9));
+        check(blank);
+        check(master("db2", "3306", 11));
+
+        assertThat(checker.anomalies()).extracting(Anomaly::kind).containsExactly(Kind.EMPTY);
+        assertThat(checker.masters()).containsExactly("db1:3306", "", "db2:3306");
+    }
+
+    @Test
     void when_a_loss_is_allowed_then_only_until_the_keys_are_seen_again() {
         check(master("db1", "3306", 9));
         checker.allowLoss();

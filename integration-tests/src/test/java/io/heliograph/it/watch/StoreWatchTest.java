@@ -1,13 +1,16 @@
-package io.heliograph.it.faults;
+package io.heliograph.it.watch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.it.servers.ConsulServer.Stored;
+import io.heliograph.it.watch.StoreWatch.View;
 import io.heliograph.it.watch.WriteSetChecker.Kind;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
@@ -16,8 +19,9 @@ class StoreWatchTest {
     private static final String HEAD = "mysql/master/main";
 
     private final AtomicReference<Map<String, Stored>> content = new AtomicReference<>(master("db1", 9));
-    private final Findings findings = new Findings();
-    private final StoreWatch watch = new StoreWatch("the store", prefix -> content.get(), findings);
+    private final List<Kind> findings = new CopyOnWriteArrayList<>();
+    private final StoreWatch watch =
+            new StoreWatch("the store", prefix -> content.get(), anomaly -> findings.add(anomaly.kind()));
 
     @Test
     void when_keys_return_with_an_older_revision_after_a_wipe_then_it_is_reported() {
@@ -38,7 +42,8 @@ class StoreWatchTest {
             watch.wipe(() -> content.set(Map.of()));
             content.set(master("db2", 10));
             awaitViews(2);
-            assertThat(findings.all()).isEmpty();
+            assertThat(findings).isEmpty();
+            assertThat(watch.views()).extracting(View::master).containsExactly("db1:3306", "db2:3306");
         }
     }
 
@@ -67,16 +72,14 @@ class StoreWatchTest {
     }
 
     private void awaitViews(int count) {
-        await().atMost(Duration.ofSeconds(10)).until(() -> watch.views() >= count);
+        await().atMost(Duration.ofSeconds(10)).until(() -> watch.views().size() >= count);
     }
 
     private void awaitFinding(Kind kind) {
-        await(kind.name())
-                .atMost(Duration.ofSeconds(10))
-                .until(() -> findings.all().toString().contains(kind.name()));
+        await(kind.name()).atMost(Duration.ofSeconds(10)).until(() -> findings.contains(kind));
     }
 
-    private static Map<String, Stored> master(String host, long revision) {
+    static Map<String, Stored> master(String host, long revision) {
         Map<String, Stored> entries = new TreeMap<>();
         entries.put(HEAD, new Stored(host + ":3306", revision, 0));
         entries.put(HEAD + "/hostname", new Stored(host, revision, 0));

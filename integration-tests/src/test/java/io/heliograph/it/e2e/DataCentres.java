@@ -6,7 +6,10 @@ import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.Stores;
 import io.heliograph.it.servers.Concurrently;
 import io.heliograph.it.servers.ConsulServer;
+import io.heliograph.it.watch.ConsulReader;
 import io.heliograph.it.watch.KeyWatcher;
+import io.heliograph.it.watch.StoreReaders;
+import io.heliograph.it.watch.StoreWatch;
 import io.heliograph.testing.Patience;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,12 +18,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.awaitility.Awaitility;
 
 /** A group of three daemons, each with its own Consul. */
 final class DataCentres implements AutoCloseable {
 
     static final List<String> IDS = List.of("dc1", "dc2", "dc3");
     static final Duration SOON = Patience.seconds(30);
+
+    /** Between data centres on opposite coasts of a continent. */
+    static final Duration ROUND_TRIP = Duration.ofMillis(70);
 
     final HeliographGroup group;
     private final Map<String, ConsulServer> consuls;
@@ -71,6 +78,27 @@ final class DataCentres implements AutoCloseable {
         return watcher;
     }
 
+    /** Watches all clusters in the Consul and the internal store of these data centres. The caller closes the result. */
+    StoreReaders watchStores(List<String> ids) {
+        StoreReaders readers = new StoreReaders();
+        for (String id : ids) {
+            ConsulReader reader = ConsulReader.ofAllClusters(consul(id));
+            readers.watch("the Consul of " + id, prefix -> reader.read());
+            readers.watch("the internal store of " + id, StoreWatch.internalStore(node(id).dataDir()));
+        }
+        return readers;
+    }
+
+    /** Waits until a node that is cut off has heard no leader, or no majority, for at least an election timeout. */
+    void awaitNoLeader(String id) {
+        Awaitility.await(id + " without a leader")
+                .atMost(SOON)
+                .until(
+                        node(id)::requireStatus,
+                        status -> !status.path("role").asText().equals("leader")
+                                && !status.path("hasQuorum").asBoolean());
+    }
+
     /** Waits until the Consul of each of these data centres holds the master. */
     void awaitMaster(String alias, String master, List<String> ids) {
         for (String id : ids) {
@@ -90,6 +118,18 @@ final class DataCentres implements AutoCloseable {
         group.awaitLeader()
                 .put("/v1/clusters/" + alias + "/master", Map.of("master", master))
                 .orThrow();
+    }
+
+    /**
+     * Commits entries of 400 KiB, and leaves the state small. A node that catches up receives the entries before and after them in
+     * separate messages.
+     */
+    void fillLog(HeliographNode leader, int entries) {
+        for (int i = 0; i < entries; i++) {
+            leader.put("/v1/kv/filler", Map.of("value", "x".repeat(400 * 1024) + i))
+                    .orThrow();
+        }
+        leader.put("/v1/kv/filler", Map.of("value", "x")).orThrow();
     }
 
     @Override

@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.watch.KeyWatcher;
-import io.heliograph.testing.Patience;
+import io.heliograph.it.watch.StoreReaders;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Stores and nodes fail and recover without manual steps. */
+/** Stores and nodes fail and recover without manual steps. Readers see no empty or superseded master meanwhile. */
 @Tag("raft")
 class OutagesIT {
 
@@ -23,7 +23,10 @@ class OutagesIT {
 
     @BeforeAll
     static void start() {
-        centres = DataCentres.start(builder -> builder.withRaftRelays().electionTimeout(Duration.ofSeconds(2)));
+        centres = DataCentres.start(builder -> builder.withRoundTrip(DataCentres.ROUND_TRIP)
+                .electionTimeout(Duration.ofSeconds(2))
+                // a snapshot would hide the superseded masters from a node that catches up
+                .snapshotAfterFailover(Duration.ofHours(1)));
     }
 
     @AfterAll
@@ -37,6 +40,7 @@ class OutagesIT {
     void when_a_consul_is_down_during_a_failover_then_it_is_updated_after_its_restart() {
         centres.register("down", "127.0.0.21:3306");
         centres.awaitMaster("down", "127.0.0.21:3306", DataCentres.IDS);
+        KeyWatcher watcher = centres.watch("dc2", "down");
 
         centres.consul("dc2").stop();
         centres.publish("down", "127.0.0.22:3306");
@@ -50,8 +54,11 @@ class OutagesIT {
                         centres.node("dc2").store("internal").path("pending").asInt())
                 .isZero());
 
+        // a Consul that restarts may return nothing before it has replayed its log
+        watcher.checker().allowLoss();
         centres.consul("dc2").restart();
-        centres.awaitMaster("down", "127.0.0.22:3306", List.of("dc2"));
+        watcher.awaitMaster("127.0.0.22:3306", DataCentres.SOON);
+        watcher.assertConsistent();
         await().atMost(DataCentres.SOON).until(() -> centres.node("dc2")
                 .store("consul")
                 .path("state")
@@ -66,6 +73,7 @@ class OutagesIT {
         HeliographNode leader = centres.group.awaitLeader();
         List<String> others =
                 centres.group.others(leader).stream().map(HeliographNode::id).toList();
+        KeyWatcher watcher = centres.watch(leader.id(), "hung");
 
         centres.consul(leader.id()).pause();
         try {
@@ -82,41 +90,43 @@ class OutagesIT {
         } finally {
             centres.consul(leader.id()).resume();
         }
-        centres.awaitMaster("hung", "127.0.0.26:3306", List.of(leader.id()));
+        watcher.awaitMaster("127.0.0.26:3306", DataCentres.SOON);
+        // a write that was under way may arrive late, so a superseded master is no error here
+        watcher.assertConsistent();
     }
 
     @Tag("quick")
     @Test
-    void when_a_node_is_disconnected_during_failovers_then_it_catches_up_and_skips_superseded_writes() {
+    void when_a_node_is_disconnected_during_failovers_then_it_writes_only_the_last_master() {
         centres.register("cut", "127.0.0.20:3306");
         centres.awaitMaster("cut", "127.0.0.20:3306", DataCentres.IDS);
         String disconnected =
                 centres.group.others(centres.group.awaitLeader()).get(0).id();
         List<String> others =
                 DataCentres.IDS.stream().filter(id -> !id.equals(disconnected)).toList();
-        KeyWatcher watcher = centres.watch(disconnected, "cut");
 
-        centres.group.cut(disconnected);
-        for (int i = 21; i <= 40; i++) {
-            centres.publish("cut", "127.0.0." + i + ":3306");
+        try (StoreReaders readers = centres.watchStores(List.of(disconnected))) {
+            readers.awaitMasters(List.of("cut"), "127.0.0.20:3306");
+            centres.group.cut(disconnected);
+            for (int i = 21; i <= 40; i++) {
+                centres.publish("cut", "127.0.0." + i + ":3306");
+                if (i % 5 == 0) {
+                    centres.fillLog(centres.group.awaitLeader(), 1);
+                }
+            }
+            centres.awaitMaster("cut", "127.0.0.40:3306", others);
+            centres.awaitNoLeader(disconnected);
+            centres.group.heal(disconnected);
+
+            readers.awaitMasters(List.of("cut"), "127.0.0.20:3306", "127.0.0.40:3306");
         }
-        centres.awaitMaster("cut", "127.0.0.40:3306", others);
-        assertThat(watcher.checker().masters()).hasSize(1);
-
-        long healed = System.nanoTime();
-        centres.group.heal(disconnected);
-        watcher.awaitMaster("127.0.0.40:3306", Patience.seconds(10));
-        System.out.printf(
-                "disconnected during 20 failovers: current %d ms after the connection was restored, %d of 20 written%n",
-                Duration.ofNanos(System.nanoTime() - healed).toMillis(),
-                watcher.checker().masters().size() - 1);
-        watcher.assertConsistent();
-        assertThat(watcher.checker().masters().size() - 1).isLessThan(10);
     }
 
     @Test
     void when_two_of_three_nodes_are_down_then_writes_fail_in_time_and_work_again_after_one_restarts() {
         centres.register("quorum", "127.0.0.21:3306");
+        List<KeyWatcher> watchers =
+                DataCentres.IDS.stream().map(id -> centres.watch(id, "quorum")).toList();
         HeliographNode last = centres.group.awaitLeader();
         List<HeliographNode> killed = centres.group.others(last);
         killed.forEach(HeliographNode::kill9);
@@ -141,6 +151,9 @@ class OutagesIT {
         centres.group.awaitLeader();
         centres.publish("quorum", "127.0.0.23:3306");
         killed.get(1).start();
-        centres.awaitMaster("quorum", "127.0.0.23:3306", DataCentres.IDS);
+        for (KeyWatcher watcher : watchers) {
+            watcher.awaitMaster("127.0.0.23:3306", DataCentres.SOON);
+            watcher.assertConsistent();
+        }
     }
 }

@@ -154,11 +154,8 @@ class RestartsIT {
 
     /** Fills the log with large entries and takes snapshots, which remove the entries up to the index. */
     private static void compactLogAfter(long index, List<HeliographNode> nodes) {
-        String large = "x".repeat(400 * 1024);
         HeliographNode leader = centres.group.awaitLeader();
-        for (int i = 0; i < 24; i++) {
-            leader.put("/v1/kv/filler", Map.of("value", large + i)).orThrow();
-        }
+        centres.fillLog(leader, 24);
         for (HeliographNode node : nodes) {
             await().atMost(DataCentres.SOON).until(() -> number(node, "lastApplied") >= number(leader, "commitIndex"));
             assertThat(node.post("/v1/snapshots", Map.of())
@@ -167,7 +164,7 @@ class RestartsIT {
                             .asLong())
                     .isGreaterThan(index);
             await().atMost(DataCentres.SOON)
-                    .until(() -> Files.size(node.dataDir().resolve("raft/log")) < 5L * large.length());
+                    .until(() -> Files.size(node.dataDir().resolve("raft/log")) < 2_000_000);
         }
     }
 

@@ -30,10 +30,12 @@ final class Cuts {
     private final Map<Pair, Integer> counts = new HashMap<>();
     private final Network network;
     private final Timeline timeline;
+    private final Absences absences;
 
-    Cuts(Network network, Timeline timeline) {
+    Cuts(Network network, Timeline timeline, Absences absences) {
         this.network = network;
         this.timeline = timeline;
+        this.absences = absences;
     }
 
     synchronized void add(Collection<Pair> pairs) {
@@ -53,7 +55,7 @@ final class Cuts {
 
     private void apply() {
         Set<Pair> now = new TreeSet<>(counts.keySet());
-        network.apply(now);
+        absences.changeCuts(now, () -> network.apply(now));
         timeline.cuts(now);
     }
 }

@@ -14,6 +14,7 @@ enum FaultKind {
     CUT_ONE_WAY(8, Faults::cutOneWay),
     SPLIT(6, Faults::split),
     ISOLATE_LEADER(8, Faults::isolateLeader),
+    MISS_CHANGES(12, Faults::missChanges),
     CUT_CLIENTS(3, Faults::cutClients),
     LOSE_MAJORITY(6, Faults::loseMajority),
     KILL_ALL(6, Faults::killAll),

@@ -36,6 +36,7 @@ final class FaultNode {
     private final Path directory;
     private final Network network;
     private final Timeline timeline;
+    private final Absences absences;
     private final Findings findings;
     private final FaultStores stores;
     private final Impairment impairment;
@@ -45,11 +46,19 @@ final class FaultNode {
     private boolean paused;
     private boolean responded;
 
-    FaultNode(String id, Path directory, Network network, Timeline timeline, Findings findings, FaultStores stores) {
+    FaultNode(
+            String id,
+            Path directory,
+            Network network,
+            Timeline timeline,
+            Absences absences,
+            Findings findings,
+            FaultStores stores) {
         this.id = id;
         this.directory = directory;
         this.network = network;
         this.timeline = timeline;
+        this.absences = absences;
         this.findings = findings;
         this.stores = stores;
         this.impairment = new Impairment(directory);
@@ -68,7 +77,7 @@ final class FaultNode {
     }
 
     /** Replaces the configuration of {@code heliograph init} by one with these members. */
-    void configure(Set<String> members, String electionTimeout) {
+    void configure(Set<String> members, Duration electionTimeout) {
         Map<String, Network.Endpoint> endpoints = network.endpointsFrom(id);
         Map<String, Object> memberSection = new LinkedHashMap<>();
         endpoints.forEach((member, endpoint) -> {
@@ -88,7 +97,7 @@ final class FaultNode {
                         "tls",
                         tls,
                         "election-timeout",
-                        electionTimeout,
+                        electionTimeout.toMillis() + "ms",
                         "members",
                         memberSection));
         configuration.put(
@@ -148,6 +157,7 @@ final class FaultNode {
         ProcessBuilder builder = new ProcessBuilder(command);
         Commands.cleanEnvironment(builder);
         builder.environment().putAll(Impairment.environment(directory));
+        absences.starting(id);
         try {
             Process newProcess = builder.directory(directory.toFile())
                     .redirectInput(Path.of("/dev/null").toFile())
@@ -227,9 +237,13 @@ final class FaultNode {
         }
     }
 
-    private static boolean await(Process process) {
+    private boolean await(Process process) {
         try {
-            return process.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            boolean hasEnded = process.waitFor(EXIT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            if (hasEnded) {
+                absences.stopped(id);
+            }
+            return hasEnded;
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
@@ -241,10 +255,12 @@ final class FaultNode {
         paused = true;
         timeline.nodeUp(id, false);
         signal("STOP");
+        absences.paused(id);
     }
 
     /** Sends SIGCONT. */
     synchronized void resume() {
+        absences.resuming(id);
         signal("CONT");
         paused = false;
         timeline.nodeUp(id, responded && isRunning());
@@ -331,6 +347,12 @@ final class FaultNode {
 
     private Path copy() {
         return directory.resolve("copy");
+    }
+
+    /** Makes the node the only member of a new group, with its own log. The node must not be running. */
+    void restoreAsSurvivor() {
+        absences.restoring(id);
+        runOffline("snapshot", "restore", "--survivor", "--abandon-group", CLUSTER);
     }
 
     /** Runs a command that reads or changes its data. The node must not be running. */

@@ -21,18 +21,20 @@ import java.util.function.LongSupplier;
 
 /** Runs daemons under load, injects faults and checks the result. {@code integration-tests/faults.sh} starts it. */
 public final class FaultRun implements AutoCloseable {
-    static final String ELECTION_TIMEOUT = "750ms";
+    static final Duration ELECTION_TIMEOUT = Duration.ofMillis(750);
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration MEMBER_CHANGE_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration HEALED_LOAD = Duration.ofSeconds(3);
     private static final int MAX_SHOWN = 20;
 
     private final Options options;
+    private final long origin = System.nanoTime();
     private final LongSupplier clock;
     private final Findings findings = new Findings();
     private final Client client;
     private final Network network;
     private final Timeline timeline;
+    private final Absences absences;
     private final Cuts cuts;
     private final FaultStores stores;
     private final Group group;
@@ -42,7 +44,6 @@ public final class FaultRun implements AutoCloseable {
 
     private FaultRun(Options options) {
         this.options = options;
-        long origin = System.nanoTime();
         clock = () -> System.nanoTime() - origin;
         List<String> ids = options.nodeIds();
         network = options.namespaces() == null
@@ -52,11 +53,12 @@ public final class FaultRun implements AutoCloseable {
         stores = new FaultStores(
                 network, ids, id -> FaultNode.data(options.directory().resolve(id)), findings);
         timeline = new Timeline(clock, new TreeSet<>(ids.subList(0, options.nodes())));
-        cuts = new Cuts(network, timeline);
+        absences = new Absences(clock, ids);
+        cuts = new Cuts(network, timeline, absences);
         group = new Group(
                 ids.stream()
-                        .map(id ->
-                                new FaultNode(id, options.directory().resolve(id), network, timeline, findings, stores))
+                        .map(id -> new FaultNode(
+                                id, options.directory().resolve(id), network, timeline, absences, findings, stores))
                         .toList(),
                 options.nodes(),
                 client);
@@ -112,7 +114,7 @@ public final class FaultRun implements AutoCloseable {
     private int run() throws InterruptedException {
         System.out.println(network.describe());
         startGroup();
-        Monitor monitor = new Monitor(group, client, changes, timeline, findings);
+        Monitor monitor = new Monitor(group, client, changes, timeline, absences, findings);
         Workload workload = new Workload(requests, group::active, options.seed(), clock);
         monitor.start();
         stores.startWatching();
@@ -162,6 +164,11 @@ public final class FaultRun implements AutoCloseable {
         states.forEach(state -> changes.add(state.node(), state.changes()));
         CheckerInput input = new CheckerInput(history.all(), states, changes.all(), changes.completeFrom());
         Checker.check(input).forEach(findings::add);
+        for (FaultNode node : group.all()) {
+            SupersededCheck superseded = new SupersededCheck(history.all(), absences.of(node.id()));
+            System.out.printf("stores: %d masters were superseded while %s was away%n", superseded.size(), node);
+            superseded.check(stores.viewsOf(node.id()), origin).forEach(findings::add);
+        }
     }
 
     private int report(int faults, long until) {

@@ -16,12 +16,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Starts each kind of fault. Only one fault at a time can hold the process of a node. Threads: the caller's only. */
 final class Faults {
     /** How long a restored node runs beside the group. */
     private static final Duration BESIDE = Duration.ofSeconds(3);
+
+    private static final int PADDING_ENTRIES = 32;
+
+    /** An entry of this size fills a message of the leader to a node that catches up. */
+    private static final int PADDING_BYTES = 32 * 1024;
 
     private final Group group;
     private final Cuts cuts;
@@ -235,7 +241,7 @@ final class Faults {
             cuts.add(links);
             cuts.add(clients);
             node.kill9();
-            node.runOffline("snapshot", "restore", "--survivor", "--abandon-group", FaultNode.CLUSTER);
+            node.restoreAsSurvivor();
             group.launch(node);
             WipeRecovery started = recovery(node);
             return new Fault("restore " + node + " while it is cut off", ids, () -> {
@@ -258,11 +264,16 @@ final class Faults {
 
     /** Writes through each of the other nodes; returns whether any write was committed. */
     private boolean commitsWithout(FaultNode absent) {
-        List<CompletableFuture<Operation>> writes = group.active().stream()
+        return commitsAny(group.active().stream()
                 .filter(node -> !node.equals(absent))
-                .map(node -> requests.put(node, "faults/after-restore"))
-                .toList();
-        return writes.stream().anyMatch(write -> write.join().isCommitted());
+                .map(node -> requests.put(node, "faults/after-restore")));
+    }
+
+    /** Sends the writes concurrently, and waits until all have ended. */
+    private static boolean commitsAny(Stream<CompletableFuture<Operation>> writes) {
+        List<CompletableFuture<Operation>> sent = writes.toList();
+        sent.forEach(CompletableFuture::join);
+        return sent.stream().anyMatch(write -> write.join().isCommitted());
     }
 
     private static void pause(Duration time) {
@@ -391,6 +402,35 @@ final class Faults {
             }
             return cut("isolate the leader, " + leader, pairs);
         });
+    }
+
+    /**
+     * Pauses or isolates a node, and changes every master twice just before the node returns. The workload rarely
+     * does that, because its writers wait for the absent node.
+     */
+    Optional<Fault> missChanges() {
+        return anyFree().map(node -> {
+            Fault away = random.nextBoolean()
+                    ? pause(node, "pause " + node)
+                    : cut("isolate " + node, between(List.of(node), group.active(), true));
+            return new Fault(away.description() + " while the masters change", away.held(), () -> {
+                group.leader().filter(leader -> !leader.equals(node)).ifPresent(this::changeMasters);
+                away.end().run();
+            });
+        });
+    }
+
+    /** The padding makes a node that catches up apply the first change many round trips before the second. */
+    private void changeMasters(FaultNode leader) {
+        if (publishAll(leader)) {
+            commitsAny(Stream.generate(() -> requests.put(leader, "faults/padding", PADDING_BYTES))
+                    .limit(PADDING_ENTRIES));
+            publishAll(leader);
+        }
+    }
+
+    private boolean publishAll(FaultNode leader) {
+        return commitsAny(Workload.ALIASES.stream().map(alias -> requests.publish(leader, alias, null, 0)));
     }
 
     /** Drops the responses of a node to clients, and sometimes their requests too. */

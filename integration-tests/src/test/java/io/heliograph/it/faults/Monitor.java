@@ -25,17 +25,25 @@ final class Monitor {
     private final Client client;
     private final MasterChangeLog changes;
     private final Timeline timeline;
+    private final Absences absences;
     private final Findings findings;
     private final Map<Long, NodeDigest> digests = new HashMap<>();
     private final Map<Long, String> leaders = new HashMap<>();
     private final Thread thread = new Thread(this::run, "monitor");
     private volatile boolean stopped;
 
-    Monitor(Group group, Client client, MasterChangeLog changes, Timeline timeline, Findings findings) {
+    Monitor(
+            Group group,
+            Client client,
+            MasterChangeLog changes,
+            Timeline timeline,
+            Absences absences,
+            Findings findings) {
         this.group = group;
         this.client = client;
         this.changes = changes;
         this.timeline = timeline;
+        this.absences = absences;
         this.findings = findings;
         thread.setDaemon(true);
     }
@@ -51,9 +59,13 @@ final class Monitor {
 
     private void run() {
         for (int round = 1; !stopped; round++) {
+            long asked = absences.now();
             Map<FaultNode, JsonNode> statuses = group.statuses();
             statuses.forEach((node, status) -> {
                 check(node.id(), status);
+                if (!Group.isLeader(status) && !status.path("hasQuorum").asBoolean()) {
+                    absences.reportedNoLeader(node.id(), asked);
+                }
                 timeline.nodeJoining(
                         node.id(), !"member".equals(status.path("standing").asText("member")));
             });

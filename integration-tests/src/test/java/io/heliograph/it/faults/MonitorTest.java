@@ -19,6 +19,7 @@ class MonitorTest {
             client,
             new MasterChangeLog(findings),
             new Timeline(() -> 0, Set.of()),
+            new Absences(() -> 0, List.of()),
             findings);
 
     MonitorTest() throws NoSuchAlgorithmException {}

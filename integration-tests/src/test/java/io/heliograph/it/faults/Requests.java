@@ -40,8 +40,12 @@ final class Requests {
             long id, Kind kind, String key, @Nullable String value, @Nullable String expected, long generation) {}
 
     CompletableFuture<Operation> put(FaultNode node, String key) {
+        return put(node, key, 0);
+    }
+
+    CompletableFuture<Operation> put(FaultNode node, String key, int paddingBytes) {
         long id = history.nextId();
-        String value = "v" + id;
+        String value = "v" + id + "x".repeat(paddingBytes);
         String body = Client.json(Map.of("value", value));
         return send(node, new Intent(id, Kind.PUT, key, value, null, 0), "PUT", "/v1/kv/" + key, body);
     }

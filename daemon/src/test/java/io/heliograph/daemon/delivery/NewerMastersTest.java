@@ -137,7 +137,8 @@ class NewerMastersTest {
     @Test
     void when_a_store_has_a_newer_revision_of_the_withdrawn_master_then_that_does_not_confirm_it() {
         HostPort db1 = orders().master().address();
-        ClusterSettings monitored = new ClusterSettings(Monitoring.Kind.MYSQL, List.of(db1, HostPort.parse("db2:3306")));
+        ClusterSettings monitored =
+                new ClusterSettings(Monitoring.Kind.MYSQL, List.of(db1, HostPort.parse("db2:3306")));
         old.apply(new Command.ConfigureCluster("orders", db1, null, monitored));
         withdrawInOldGroup();
         restored.machine().restore(old.machine().snapshotOfNextEpoch(9, 0, List.of()));

@@ -319,7 +319,7 @@ class ConsulServicesIT {
     }
 
     @Test
-    void when_the_token_may_not_delete_the_old_name_then_the_keys_are_still_written() {
+    void when_the_token_may_not_delete_the_old_name_then_the_keys_and_the_new_name_are_still_written() {
         deliver(master("orders", 1, "10.0.0.1"));
         setRules(SERVICES + "\nservice \"orders-master\" { policy = \"read\" }");
 
@@ -327,6 +327,7 @@ class ConsulServicesIT {
             reloaded.deliver(List.of(renamed(2, "10.0.0.2", "db-orders")));
 
             assertThat(consul.get("mysql/master/orders")).contains("10.0.0.2:3306");
+            assertThat(addresses("db-orders")).containsExactly("10.0.0.2:3306");
             assertThat(reloaded.serviceProblem()).contains("Consul rejects the service 'orders-master'");
         }
     }

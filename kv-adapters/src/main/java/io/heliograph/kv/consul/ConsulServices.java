@@ -102,9 +102,9 @@ final class ConsulServices {
         decisions.put(service.cluster(), new Decision("", service.name(), oldName, System.nanoTime()));
     }
 
-    /** @param oldName the name under which the service keeps following the master; empty for none */
-    private void refuse(MasterService service, String refusal, String oldName) {
-        String name = rejected.contains(service.cluster()) ? "" : oldName;
+    /** @param fallbackName the name under which the service keeps following the master; empty for none */
+    private void refuse(MasterService service, String refusal, String fallbackName) {
+        String name = rejected.contains(service.cluster()) ? "" : fallbackName;
         decisions.put(service.cluster(), new Decision(refusal, name, "", System.nanoTime()));
     }
 
@@ -207,14 +207,14 @@ final class ConsulServices {
     /** Tests the ACL with a dry run: a transaction that registers the services, but whose last operation fails. */
     private void checkPermission(List<MasterService> services, Registrations registered) throws ReadFailure {
         List<String> operations = new ArrayList<>(List.of(nodeOperation()));
-        List<MasterService> subjects = new ArrayList<>();
+        List<String> names = new ArrayList<>();
         for (MasterService each : services) {
             operations.add(set(new MasterService(each.name(), each.tags(), "", "127.0.0.1", 1), Revision.NONE));
-            subjects.add(each);
+            names.add(each.name());
             String oldName = registered.oldName(each);
             if (!oldName.isEmpty()) {
                 operations.add(delete(each.named(oldName)));
-                subjects.add(each.named(oldName));
+                names.add(oldName);
             }
         }
         operations.add(ConsulTransaction.checkIndex(Owner.KEY, 1));
@@ -222,20 +222,23 @@ final class ConsulServices {
         errors.remove(operations.size() - 1);
         String nodeError = errors.get(0);
         Map<String, String> refusals = new HashMap<>();
-        for (int i = 0; i < subjects.size(); i++) {
-            MasterService service = subjects.get(i);
+        for (int i = 0; i < names.size(); i++) {
             String error = nodeError == null ? errors.get(i + 1) : nodeError;
-            String what = nodeError == null ? "the service '" + service.name() + "'" : "the node '" + NODE + "'";
+            String what = nodeError == null ? "the service '" + names.get(i) + "'" : "the node '" + NODE + "'";
             if (error != null) {
-                refusals.putIfAbsent(service.cluster(), "Consul rejects " + what + ": " + ErrorMessages.oneLine(error));
+                refusals.put(names.get(i), "Consul rejects " + what + ": " + ErrorMessages.oneLine(error));
             }
         }
         for (MasterService service : services) {
-            String refusal = refusals.get(service.cluster());
-            if (refusal == null) {
-                allow(service, registered.oldName(service));
+            String oldName = registered.oldName(service);
+            if (refusals.containsKey(service.name())) {
+                refuse(service, refusals.get(service.name()), oldName);
+            } else if (refusals.containsKey(oldName)) {
+                // the old name cannot be deleted, but the new name must follow the master
+                decisions.put(
+                        service.cluster(), new Decision(refusals.get(oldName), service.name(), "", System.nanoTime()));
             } else {
-                refuse(service, refusal, registered.oldName(service));
+                allow(service, oldName);
             }
         }
     }

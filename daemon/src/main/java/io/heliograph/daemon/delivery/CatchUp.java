@@ -29,7 +29,7 @@ final class CatchUp {
 
     private Gap latest = new Gap(0);
     /** The newest gap whose barrier has succeeded. */
-    private Gap closed = latest;
+    private Gap confirmed = latest;
 
     /** @param applied the revision of the last entry that this node has applied */
     synchronized Gap recordGap(Revision applied) {
@@ -39,12 +39,14 @@ final class CatchUp {
     }
 
     /**
-     * Records the success of a barrier that began after this gap. That closes the earlier gaps, too. Whatever was
-     * applied after a later gap stays held back.
+     * Records the success of a barrier that began after this gap. That confirms the earlier gaps, too.
+     *
+     * <p>What was applied after a later gap stays held back. Any older write set that is still in the desired state was
+     * current when the barrier was committed. Releasing it keeps repeated gaps from starving the delivery.
      */
-    synchronized void close(Gap gap) {
-        if (!isClosed(gap)) {
-            closed = gap;
+    synchronized void confirm(Gap gap) {
+        if (!isConfirmed(gap)) {
+            confirmed = gap;
         }
     }
 
@@ -52,17 +54,17 @@ final class CatchUp {
         return latest;
     }
 
-    synchronized boolean isClosed(Gap gap) {
-        return gap.number <= closed.number;
+    synchronized boolean isConfirmed(Gap gap) {
+        return gap.number <= confirmed.number;
     }
 
     synchronized boolean isCaughtUp() {
-        return isClosed(latest);
+        return isConfirmed(latest);
     }
 
-    /** Whether a write set with this revision was applied after a gap that is still open. */
+    /** Whether a write set with this revision was applied after a gap that no barrier has confirmed yet. */
     synchronized boolean holdsBack(Revision revision) {
-        Revision limit = closed.lastBeforeNextGap;
+        Revision limit = confirmed.lastBeforeNextGap;
         return limit != null && revision.isNewerThan(limit);
     }
 }

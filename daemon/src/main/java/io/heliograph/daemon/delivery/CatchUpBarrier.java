@@ -69,7 +69,7 @@ public final class CatchUpBarrier implements AutoCloseable {
                 .whenCompleteAsync(
                         (index, error) -> {
                             if (error == null) {
-                                catchUp.close(gap);
+                                catchUp.confirm(gap);
                                 delivery.open();
                                 return;
                             }

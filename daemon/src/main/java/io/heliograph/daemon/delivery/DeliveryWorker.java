@@ -57,8 +57,8 @@ final class DeliveryWorker {
     private static final Logger LOG = LoggerFactory.getLogger(DeliveryWorker.class);
     private static final Duration IDLE = Duration.ofSeconds(1);
 
-    /** The status reports a catch-up that holds a change back for longer than this. */
-    private static final Duration SLOW_CATCH_UP = Duration.ofSeconds(5);
+    /** A catch-up has stalled when it has held a change back for longer than this. */
+    private static final Duration CATCH_UP_STALL_TIME = Duration.ofSeconds(5);
 
     /** Between two steps of a worker that leaves the store to its other writer. */
     private static final Duration YIELDING_PAUSE = Duration.ofMillis(500);
@@ -174,7 +174,7 @@ final class DeliveryWorker {
         if (store.quorum().isStale()) {
             return YIELDING_PAUSE;
         }
-        if (isMasterRejected() || !store.catchUp().isCaughtUp()) {
+        if (isMasterRejected() || isCatchUpStalled()) {
             // no heartbeat, so that an isolated writer blanks the store; and no drift check, which would undo that
             return writeNextBatch();
         }
@@ -182,6 +182,12 @@ final class DeliveryWorker {
             drift.restart();
         }
         return step();
+    }
+
+    private boolean isCatchUpStalled() {
+        return !store.catchUp().isCaughtUp()
+                && backlog.lagMillis() > CATCH_UP_STALL_TIME.toMillis()
+                && desiredState().all().stream().anyMatch(store::awaitsCatchUp);
     }
 
     private boolean isMasterRejected() {
@@ -365,7 +371,7 @@ final class DeliveryWorker {
                 if (store.awaitsCatchUp(write.set)) {
                     parkUntilCaughtUp(write);
                 } else if (desiredState().get(head.name).equals(set)) {
-                    // read twice, because the node may have caught up between the first read and the check
+                    // The node may have caught up since the first read. If that superseded the set, the head stays due
                     batch.add(write);
                 }
                 continue;
@@ -648,12 +654,10 @@ final class DeliveryWorker {
             delivered = max(delivered, delivered(head));
             drifted += head.drift == null ? 0 : 1;
         }
-        long lagMillis = pending == 0 ? 0 : backlog.lagMillis();
-        boolean isCatchUpSlow = store.catchUp().holdsBack(newest) && lagMillis > SLOW_CATCH_UP.toMillis();
         String error = Stream.of(
                         health.lastError(),
                         isStandbyActive ? "" : store.quorum().problem(),
-                        isCatchUpSlow ? "this node was away, and cannot confirm that it has caught up" : "",
+                        isCatchUpStalled() ? "this node was away, and cannot confirm that it has caught up" : "",
                         heartbeat.problem(),
                         drift.problem())
                 .filter(text -> !text.isEmpty())
@@ -666,7 +670,7 @@ final class DeliveryWorker {
                 newest,
                 delivered,
                 pending,
-                lagMillis,
+                pending == 0 ? 0 : backlog.lagMillis(),
                 drifted,
                 drift.sinceVerified(),
                 error);

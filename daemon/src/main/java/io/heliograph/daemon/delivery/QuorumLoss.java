@@ -73,7 +73,7 @@ final class QuorumLoss {
         if (gap == null) {
             gap = catchUp.latestGap();
         }
-        return catchUp.isClosed(gap);
+        return catchUp.isConfirmed(gap);
     }
 
     /** Whether this node has had no quorum for longer than the limit. */

@@ -31,7 +31,10 @@ record StoreWithLayout(
         QuorumLoss quorum,
         CatchUp catchUp) {
 
-    /** Whether the write set must wait until this node has caught up. Emptying a master's keys never waits. */
+    /**
+     * Whether the write set must wait until this node has caught up. {@code blank-without-quorum} empties the keys of
+     * a master without waiting.
+     */
     boolean awaitsCatchUp(WriteSet set) {
         boolean isBlanked = quorum.isBlank() && desired.get().isOfCluster(set.head());
         return !isBlanked && catchUp.holdsBack(set.revision());

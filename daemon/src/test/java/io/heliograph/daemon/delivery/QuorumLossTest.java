@@ -79,7 +79,7 @@ class QuorumLossTest {
         CatchUp.Gap gap = recordGap();
         steps();
         expect("");
-        catchUp.close(gap);
+        catchUp.confirm(gap);
         steps();
         expect("db1:3306");
         assertThat(worker.status().lastError()).isEmpty();

@@ -136,6 +136,7 @@ class StandbyWriterTest {
     void when_the_standby_cannot_catch_up_then_the_isolated_node_blanks_the_store() {
         own.hasQuorum = false;
         standby.catchUp.recordGap(standby.worker.status().headRevision());
+        assertThat(mastersDuring(40)).as("nothing is held back yet").containsExactly("db1:3306");
         standby.state.setMaster("orders", "db2:3306");
 
         assertThat(mastersDuring(40)).containsExactly("db1:3306", "");

@@ -98,7 +98,7 @@ final class MasterCommands {
         // before the group has its epoch, a new revision could be mistaken for one of an earlier group
         boolean keepsRevision =
                 now.isRestored() || (cluster != null && cluster.master().equals(set.master()) && !now.isBlank(cluster));
-        // keys that name a withdrawn master do not show whether it was published again
+        // a newer revision does not prove that the master was published again, because a withdrawal raises it, too
         boolean staysWithdrawn = cluster != null
                 && cluster.isWithdrawn()
                 && !now.isBlank(cluster)

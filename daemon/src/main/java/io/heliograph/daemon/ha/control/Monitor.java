@@ -139,6 +139,8 @@ final class Monitor {
         private Moment proposedAt = context.moment();
         /** When this node first saw the revision: earlier probes belong to another master. */
         private Moment revisedAt = context.moment();
+        /** When this node first saw that the current master is withdrawn. */
+        private Moment withdrawnAt = context.moment();
         /** When this node first saw the running demotion. */
         private Moment demotingSince = context.moment();
 
@@ -267,6 +269,10 @@ final class Monitor {
     /** Call for a monitored cluster that is new or has changed, and when one of its pauses has ended. */
     void update(RegisteredCluster cluster) {
         Progress progress = clusters.computeIfAbsent(cluster.alias(), unused -> new Progress(cluster));
+        if (!progress.cluster.isWithdrawn()
+                || !cluster.master().address().equals(progress.cluster.master().address())) {
+            progress.withdrawnAt = context.moment();
+        }
         if (!cluster.revision().equals(progress.cluster.revision())) {
             progress.revisedAt = context.moment();
             progress.incompleteSince = context.moment();
@@ -704,7 +710,7 @@ final class Monitor {
                 && !blankAfter.isZero()
                 && cluster.isWithdrawn()
                 && !context.state().isBlank(cluster)
-                && !context.isWithin(blankAfter, progress.revisedAt)
+                && !context.isWithin(blankAfter, progress.withdrawnAt)
                 && !progress.isCommitting
                 && !progress.hasProposal()
                 // a new revision would end the wait for the operator's confirmation

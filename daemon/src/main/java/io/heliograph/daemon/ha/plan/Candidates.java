@@ -323,7 +323,7 @@ public final class Candidates {
 
     private Candidate evaluate(HostPort server) {
         String outOfService = RebuildText.outOfService(cluster.roles(), server);
-        if (Replicas.isWithdrawn(cluster, server)) {
+        if (Replicas.isDisregarded(cluster, server)) {
             return new Candidate(server, List.of(new Blocker(Kind.OUT_OF_SERVICE, outOfService)), Condition.NONE);
         }
         List<Fault> faults = faults(server);

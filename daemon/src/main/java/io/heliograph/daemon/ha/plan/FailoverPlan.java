@@ -373,7 +373,7 @@ public final class FailoverPlan {
                 situation.stage() instanceof Situation.Proposed && request.kind() == Reparent.Kind.MANUAL_FAILOVER;
         if (server.equals(master)) {
             return mayResume || isOperatorAsking;
-        } else if (Replicas.isWithdrawn(cluster, server)
+        } else if (Replicas.isDisregarded(cluster, server)
                 || (cluster.roles().of(server).isDiverged() && cannotHoldOnlyCopy(server))) {
             return false;
         } else if (replicas.has(server, Kind.WRONG_SOURCE)) {
@@ -503,7 +503,7 @@ public final class FailoverPlan {
                 .filter(server -> waits && !server.equals(master) && !view.isReachable(server))
                 .filter(server -> running != null
                         ? running.baseline().witnesses().contains(server)
-                        : !Replicas.isWithdrawn(cluster, server) && !cannotHoldOnlyCopy(server));
+                        : !Replicas.isDisregarded(cluster, server) && !cannotHoldOnlyCopy(server));
     }
 
     // ---- the size of the loss

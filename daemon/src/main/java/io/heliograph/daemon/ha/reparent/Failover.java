@@ -88,8 +88,7 @@ final class Failover {
 
     private List<Action> nextPhase() {
         return Action.firstOf(
-                // any node can begin a manual failover, but only the leader decides whether the keys are emptied
-                () -> cluster.isWithdrawn() ? withdrawMaster() : List.of(),
+                this::blankKeysIfDue,
                 () -> awaitBlockers(Blocker.Kind.SPLIT_BRAIN::equals),
                 this::awaitMasterOfRepromotion,
                 // a master that is back may stay, and then no hook runs
@@ -152,9 +151,15 @@ final class Failover {
                 this::withdrawMaster);
     }
 
+    /** Any node can begin a manual failover, but only the leader decides whether the keys are emptied. */
+    private List<Action> blankKeysIfDue() {
+        boolean isDue =
+                cluster.isWithdrawn() && round.blanksKeys() && !round.state().isBlank(cluster);
+        return isDue ? List.of(new Action.WithdrawMaster(true)) : List.of();
+    }
+
     private List<Action> withdrawMaster() {
-        boolean isDone = round.blanksKeys() ? round.state().isBlank(cluster) : cluster.isWithdrawn();
-        return isDone ? List.of() : List.of(new Action.WithdrawMaster(round.blanksKeys()));
+        return cluster.isWithdrawn() ? List.of() : List.of(new Action.WithdrawMaster(round.blanksKeys()));
     }
 
     private List<Action> markUnderWay() {

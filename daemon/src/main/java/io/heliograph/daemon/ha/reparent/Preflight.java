@@ -89,7 +89,7 @@ public final class Preflight {
         this.from = cluster.master().address();
         this.statuses = Outcome.successes(outcomes);
         this.view = Replicas.view(cluster, ClusterView.Basis.PREFLIGHT, names.apply(statuses), outcomes, probedMaster);
-        statuses.keySet().removeIf(server -> Replicas.isWithdrawn(cluster, server));
+        statuses.keySet().removeIf(server -> Replicas.isDisregarded(cluster, server));
         this.candidates = candidatesFor(request.withCandidate(null));
         this.plan = request.isFailover() ? planFailover() : null;
         this.candidate =
@@ -431,7 +431,7 @@ public final class Preflight {
     }
 
     private void blockWithoutStatus(HostPort server) {
-        if (Replicas.isWithdrawn(cluster, server)) {
+        if (Replicas.isDisregarded(cluster, server)) {
             block(Kind.OUT_OF_SERVICE, server, server + " " + RebuildText.outOfService(cluster.roles(), server));
             return;
         }

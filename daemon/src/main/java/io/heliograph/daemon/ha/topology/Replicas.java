@@ -114,7 +114,7 @@ public final class Replicas {
             boolean isCopying = phase == Rebuild.Phase.COPYING || phase == Rebuild.Phase.RESTARTING;
             boolean isIdle = (phase == Rebuild.Phase.SAVING || roles.of(server).isIncomplete())
                     && !view.actual(server).writable();
-            if ((isCopying || isIdle) && isWithdrawn(cluster, server)) {
+            if ((isCopying || isIdle) && isDisregarded(cluster, server)) {
                 shown = shown.withholding(
                         server, ProbeResult.State.OUT_OF_SERVICE, RebuildText.outOfService(roles, server));
             }
@@ -126,7 +126,7 @@ public final class Replicas {
      * Whether no switchover or failover waits for this server, or for its transactions: it is out of service, and has
      * left the semi-sync set.
      */
-    public static boolean isWithdrawn(RegisteredCluster cluster, HostPort server) {
+    public static boolean isDisregarded(RegisteredCluster cluster, HostPort server) {
         return cluster.roles().isOutOfService(server)
                 && !cluster.roles().of(server).isInSemiSyncSet();
     }

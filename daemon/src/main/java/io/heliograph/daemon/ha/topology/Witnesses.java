@@ -84,7 +84,7 @@ public final class Witnesses {
         return view.servers().keySet().stream()
                 .filter(server -> !server.equals(published)
                         && !view.isReachable(server)
-                        && !Replicas.isWithdrawn(cluster, server)
+                        && !Replicas.isDisregarded(cluster, server)
                         && (wasReceiving(view.get(server))
                                 || (cluster.roles().semiSyncSet().contains(server)
                                         && view.get(server).state() != ProbeResult.State.REFUSING)))

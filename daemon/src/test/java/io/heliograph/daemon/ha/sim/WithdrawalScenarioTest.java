@@ -104,17 +104,20 @@ class WithdrawalScenarioTest extends Scenario {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"nothing", "abort", "leader change"})
+    @ValueSource(strings = {"nothing", "abort", "leader change", "second failover"})
     void when_a_semi_sync_failover_outlasts_blank_after_then_the_keys_are_emptied(String complication) {
         start(withBlankAfter(10, Setup.semiSync(MYSQL, 3)));
         stallFailover();
+        sim.run(5_000);
         if (complication.equals("abort")) {
             heliograph("abort orders");
         } else if (complication.equals("leader change")) {
             sim.log.elect(sim.nodes.get(1));
+        } else if (complication.equals("second failover")) {
+            heliograph("failover orders");
         }
 
-        sim.run(8_000);
+        sim.run(3_000);
         assertReadersSaw("db1");
         sim.run(3_000);
         assertReadersSaw("db1", EMPTY);

@@ -144,7 +144,7 @@ class AbortApiTest {
                 .doesNotContain("cooldown");
 
         publish(replica.address());
-        assertThat(effects()).contains(replica.address() + " would stay published", "cooldown");
+        assertThat(effects()).contains("keys would still name " + replica.address(), "cooldown");
         assertThat(dryRun().at("/effects/0/severity").asText()).isEqualTo("critical");
 
         advance(Phase.REPOINTING);

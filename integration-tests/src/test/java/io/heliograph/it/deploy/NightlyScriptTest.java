@@ -83,7 +83,7 @@ class NightlyScriptTest {
                         "FAILED raft",
                         "CI=true ./integration-tests/run-tests.sh raft --seed 7",
                         "CI=true ./integration-tests/faults.sh --seed 7 --minutes 2 --logs target/nightly/raft/faults",
-                        "CI=true ./integration-tests/faults.sh --seed 7 --minutes 2 --round-trip 70 --logs target/nightly/raft/faults",
+                        "CI=true ./integration-tests/faults.sh --seed 7 --minutes 1 --round-trip 70 --faults miss-changes --logs target/nightly/raft/faults",
                         "ok stores");
         assertThat(result.exitCode()).isEqualTo(1);
     }

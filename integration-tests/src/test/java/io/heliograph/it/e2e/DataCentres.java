@@ -78,7 +78,9 @@ final class DataCentres implements AutoCloseable {
         return watcher;
     }
 
-    /** Watches all clusters in the Consul and the internal store of these data centres. The caller closes the result. */
+    /**
+     * Watches all clusters in the Consul and the internal store of these data centres. The caller closes the result.
+     */
     StoreReaders watchStores(List<String> ids) {
         StoreReaders readers = new StoreReaders();
         for (String id : ids) {
@@ -121,8 +123,8 @@ final class DataCentres implements AutoCloseable {
     }
 
     /**
-     * Commits entries of 400 KiB, and leaves the state small. A node that catches up receives the entries before and after them in
-     * separate messages.
+     * Commits entries of 400 KiB, and leaves the state small. A node that catches up receives the entries before and
+     * after them in separate messages.
      */
     void fillLog(HeliographNode leader, int entries) {
         for (int i = 0; i < entries; i++) {

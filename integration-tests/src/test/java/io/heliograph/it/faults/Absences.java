@@ -18,7 +18,8 @@ final class Absences {
     private static final long MIN_GAP_NANOS = FaultRun.ELECTION_TIMEOUT.toNanos();
 
     /**
-     * @param restored when the node was next restored as a group of its own, whose masters are those of its log; {@link Long#MAX_VALUE} for never
+     * @param restored when the node was next restored as a group of its own, whose masters are those of its log;
+     *     {@link Long#MAX_VALUE} for never
      */
     record Absence(String cause, long from, long to, long restored) {}
 
@@ -85,8 +86,8 @@ final class Absences {
     }
 
     /**
-     * Confirms the isolation of a node. Its duration alone proves nothing, because a slow node may still be handling messages
-     * from before the cut.
+     * Confirms the isolation of a node. Its duration alone proves nothing, because a slow node may still be handling
+     * messages from before the cut.
      *
      * @param asked time before the node's status was requested
      */

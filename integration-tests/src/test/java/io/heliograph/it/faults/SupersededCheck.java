@@ -12,8 +12,8 @@ import java.util.Map;
  * Checks that the stores of one node show no master that was both published and superseded while the node was away.
  *
  * <p>The node can apply such a master only after its return. It must then wait for a barrier, which follows every
- * publish that was acknowledged before the return. Any other master may appear arbitrarily late: its write may have been under
- * way, or its replacement may follow the barrier.
+ * publish that was acknowledged before the return. Any other master may appear arbitrarily late: its write may have
+ * been under way, or its replacement may follow the barrier.
  */
 final class SupersededCheck {
     private record Superseded(Operation by, Absence during) {}

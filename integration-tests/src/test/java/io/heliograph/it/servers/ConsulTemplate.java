@@ -88,8 +88,8 @@ public final class ConsulTemplate implements AutoCloseable {
         /**
          * Starts an HAProxy without clusters, and then consul-template. Does not wait for the first reload.
          *
-         * @param configuration consul-template's own; it renders {@code /etc/haproxy/haproxy.ctmpl} to {@code haproxy.cfg}
-         *     beside it, and may run {@code systemctl reload haproxy}
+         * @param configuration consul-template's own; it renders {@code /etc/haproxy/haproxy.ctmpl} to
+         *     {@code haproxy.cfg} beside it, and may run {@code systemctl reload haproxy}
          * @param template the content of {@code haproxy.ctmpl}
          */
         public ConsulTemplate start(ConsulServer consul, String configuration, String template) throws IOException {

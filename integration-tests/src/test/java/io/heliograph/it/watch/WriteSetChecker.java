@@ -10,7 +10,9 @@ import java.util.TreeMap;
 
 /**
  * Checks what a reader sees of one database cluster's keys: revisions only rise, a revision has one value, and every
- * view is one whole write set with a master. The views must be passed in the order in which they were read. Threads: any.
+ * view is one whole write set with a master. The views must be passed in the order in which they were read.
+ *
+ * <p>Threads: any.
  */
 public final class WriteSetChecker {
     private static final int MAX_ANOMALIES = 20;

@@ -320,6 +320,8 @@ class HookScenarioTest extends Scenario {
         expectCommand("failover orders --candidate db2:3306 --force");
 
         db1.rebuildFrom(last); // as if the crash had lost what db3 lacks
+        // New writes would reuse the lost GTIDs; see "The old master returns writable" in docs/risks.md
+        sim.applications.isIdle = true;
         db1.setWritable();
 
         sim.expect("db1 is fenced", 3_000, () -> !db1.isWritable());

@@ -29,7 +29,8 @@ public record MasterState(
      * only if the master accepts writes again.
      *
      * @param reusableGtids all GTIDs that the master would issue from now on
-     * @param possibleHolders the servers that have not been seen without those GTIDs; sorted
+     * @param possibleHolders the servers that have not been seen without those GTIDs; sorted. The master is
+     *     among them if it has restarted writable during its failover
      */
     public record LostCommits(String reusableGtids, List<HostPort> possibleHolders) {
 

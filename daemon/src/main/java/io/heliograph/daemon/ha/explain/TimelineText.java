@@ -50,6 +50,10 @@ public final class TimelineText {
         return master + " has lost at least " + count + " in its restart: " + lost;
     }
 
+    public static String restartedWritable(HostPort master) {
+        return master + " has restarted writable, so new writes can hide commits that it has lost; " + LOSS_UNKNOWN;
+    }
+
     public static String restartedWithoutFlushing(HostPort master) {
         return master + " no longer flushes its commits. If that changed before its restart, " + LOSS_UNKNOWN;
     }

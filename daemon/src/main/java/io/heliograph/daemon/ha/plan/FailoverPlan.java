@@ -175,7 +175,9 @@ public final class FailoverPlan {
         GtidSet lost = situation.isMasterStillWriting()
                 ? GtidSet.NONE
                 : seenTransactions().subtract(promoted.retrieved());
-        if (isProvenBySemiSyncSet() || (isMasterIntactAndReadOnly() && lost.isEmpty())) {
+        if (Durability.mayHaveReusedGtids(cluster)) {
+            return new Loss(Loss.Kind.UNKNOWN, null, lost, caveats(candidate));
+        } else if (isProvenBySemiSyncSet() || (isMasterIntactAndReadOnly() && lost.isEmpty())) {
             return new Loss(Loss.Kind.NONE, 0L, lost, caveats(candidate));
         }
         Long period = null;
@@ -359,7 +361,9 @@ public final class FailoverPlan {
     private Loss lossOfResuming() {
         ServerStatus status = at(master).server();
         GtidSet lost = situation.lastWrites().transactions(status);
-        boolean isDoubtful = !lost.isEmpty() || (Durability.hasRestarted(cluster, view) && !status.flushesCommits());
+        boolean isDoubtful = !lost.isEmpty()
+                || Durability.hasRestartedWritable(cluster, view)
+                || (Durability.hasRestarted(cluster, view) && !status.flushesCommits());
         return isDoubtful
                 ? new Loss(Loss.Kind.UNKNOWN, null, lost, List.of())
                 : new Loss(Loss.Kind.NONE, 0L, lost, List.of());

@@ -45,9 +45,12 @@ final class LossReport {
         HostPort candidate = Objects.requireNonNull(plan.candidate());
         GtidSet lost = loss.transactions();
         if (plan.resumesMaster() && loss.isUnknown()) {
-            return lost.isEmpty()
-                    ? TimelineText.restartedWithoutFlushing(master)
-                    : TimelineText.lostInRestart(master, lost.sizeText(), lost);
+            if (!lost.isEmpty()) {
+                return TimelineText.lostInRestart(master, lost.sizeText(), lost);
+            }
+            return round.at(master).writable()
+                    ? TimelineText.restartedWritable(master)
+                    : TimelineText.restartedWithoutFlushing(master);
         }
         List<String> parts = new ArrayList<>();
         boolean isReadOnly = fence instanceof Situation.ReadOnly;

@@ -58,7 +58,7 @@ final class Publication {
             next = server.equals(old) ? next : ReplicaRole.noteProcess(cluster, next, server, round.at(server));
         }
         next = master.equals(old)
-                ? Verdicts.withResumedMaster(next, round.now().millis())
+                ? Verdicts.withResumedMaster(next, master, round.now().millis())
                 : withVerdicts(withReplacedMaster(next));
         for (HostPort server : round.servers()) {
             if (mustRejoin(next, server)) {

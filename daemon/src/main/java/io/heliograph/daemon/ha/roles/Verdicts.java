@@ -62,7 +62,7 @@ public final class Verdicts {
             }
             next = divergence.hasRecordedId(server) ? next : withId(next, server, divergence);
         }
-        return withResumedMaster(next, millis);
+        return withResumedMaster(next, master, millis);
     }
 
     /** Whether a difference has shown that the log does not have yet, so that another round must confirm it. */
@@ -131,7 +131,11 @@ public final class Verdicts {
                     !view.get(server).server().retrieved().intersection(gtids).isEmpty();
             // a master refuses a replica that is ahead of it, so a connected replica has only newer commits
             boolean isConnected = Replicas.topOf(server, view).equals(master);
-            if (view.isReachable(server) ? hasAny && (wasHolder || !isConnected) : wasHolder || isNewLoss) {
+            if (server.equals(master)) {
+                if (wasHolder || Durability.hasRestartedWritable(cluster, view)) {
+                    holders.add(server);
+                }
+            } else if (view.isReachable(server) ? hasAny && (wasHolder || !isConnected) : wasHolder || isNewLoss) {
                 holders.add(server);
             }
         }
@@ -143,13 +147,16 @@ public final class Verdicts {
      *
      * @param millis the wall clock, in milliseconds since 1970
      */
-    public static RoleState withResumedMaster(RoleState state, long millis) {
+    public static RoleState withResumedMaster(RoleState state, HostPort master, long millis) {
         LostCommits lost = state.master().lostCommits();
         if (lost == null) {
             return state;
         }
         RoleState next = state.withMasterState(its -> its.withLostCommits(null));
         for (HostPort server : lost.possibleHolders()) {
+            if (server.equals(master)) {
+                continue;
+            }
             next = next.with(server, its -> Divergence.withSuspect(its, GtidSet.parse(lost.reusableGtids())))
                     .withEndedRebuild(server, new Step(millis, Step.Type.FAILED, RebuildText.MASTER_HAS_LOST));
         }
@@ -207,7 +214,11 @@ public final class Verdicts {
                                 next, divergence.differenceOf(server).errant());
             }
         }
-        return next;
+        // The old master does not say at which GTID its new writes began.
+        GtidSet reused = view.get(candidate).server().allTransactions().of(divergence.idOf(old));
+        return Durability.mayHaveReusedGtids(cluster)
+                ? next.with(old, its -> Divergence.withSuspect(its, reused))
+                : next;
     }
 
     private static RoleState withIds(RoleState state, ClusterView view, Divergence divergence) {

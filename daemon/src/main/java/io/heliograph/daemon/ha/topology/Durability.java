@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.topology;
 
 import io.heliograph.command.KnownServer;
+import io.heliograph.command.MasterState.LostCommits;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.GtidSet;
@@ -10,6 +11,7 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -49,6 +51,15 @@ public final class Durability {
                         || !master.server().hasLogged(master.history().written().originated()));
     }
 
+    /**
+     * Whether the log shows that the master {@link #hasRestartedWritable} after a possible loss. It can then have
+     * acknowledged writes that a comparison of GTIDs does not find.
+     */
+    public static boolean mayHaveReusedGtids(RegisteredCluster cluster) {
+        LostCommits lost = cluster.roles().master().lostCommits();
+        return lost != null && lost.possibleHolders().contains(cluster.master().address());
+    }
+
     /** Whether a restart of the master keeps its commits, by the log and by its last known settings. */
     public static boolean isDurable(RegisteredCluster cluster, ClusterView view) {
         return cluster.roles().master().isDurable()
@@ -79,18 +90,32 @@ public final class Durability {
     }
 
     /**
-     * A reachable server that has received transactions from the read-only master which that master now lacks. Disks
-     * can lose flushed writes, too. Transactions that the server's verdict lists are an earlier loss, and do not count.
+     * Whether the master has restarted writable during its failover. The stores still name it, so new writes soon
+     * reuse the GTIDs of any commits that it has lost.
+     */
+    public static boolean hasRestartedWritable(RegisteredCluster cluster, ClusterView view) {
+        return cluster.isDemoting()
+                && Objects.requireNonNull(cluster.reparentOrNull()).isFailover()
+                && hasRestarted(cluster, view)
+                && view.get(cluster.master().address()).writable();
+    }
+
+    /**
+     * A reachable server that has received transactions from the master which that master now lacks. Disks can lose
+     * flushed writes, too. Transactions that the server's verdict lists are an earlier loss, and do not count.
+     *
+     * @return empty for a writable master, unless it {@link #hasRestartedWritable}
      */
     public static Optional<HostPort> holderOfLostCommits(RegisteredCluster cluster, ClusterView view) {
         HostPort master = cluster.master().address();
         ServerStatus status = view.get(master).server();
-        if (!view.isReachable(master) || status.isWritable()) {
+        if (!view.isReachable(master) || (status.isWritable() && !hasRestartedWritable(cluster, view))) {
             return Optional.empty();
         }
+        boolean hasRestartedReadOnly = hasRestarted(cluster, view) && !status.isWritable();
         return view.reachable().stream()
-                // without a restart, a connected replica only seems to be ahead, because the master's status is older
-                .filter(server -> hasRestarted(cluster, view) || !master.equals(Replicas.topOf(server, view)))
+                // otherwise, a connected replica only seems to be ahead, because the master's status is older
+                .filter(server -> hasRestartedReadOnly || !master.equals(Replicas.topOf(server, view)))
                 .filter(server -> {
                     ServerStatus replica = view.get(server).server();
                     Verdict verdict = cluster.roles().of(server).verdict();

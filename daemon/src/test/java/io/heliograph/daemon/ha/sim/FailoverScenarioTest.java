@@ -782,6 +782,47 @@ class FailoverScenarioTest extends Scenario {
         assertThat(sim.safety.lostWrites()).isZero();
     }
 
+    /** The disk of db1 loses flushed commits. The stores still name db1, so new writes reuse their GTIDs. */
+    private void restartWritableDuringFailover(String version, int lostCommits) {
+        start(Setup.semiSync(version, 3));
+        sim.run(10_000);
+        List.of(db2, last).forEach(replica -> replica.setApplierBlocked(true));
+        sim.run(300);
+        db1.kill();
+        sim.expect("the receivers are stopped", 15_000, () -> !db2.isReceiverStarted() && !last.isReceiverStarted());
+
+        db1.truncate(lostCommits);
+        db1.restart(true);
+        sim.safety.onSemiSyncOffByHand(db1);
+        db1.setWritable();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_master_restarts_writable_and_lacks_commits_then_new_writes_do_not_let_it_resume(String version) {
+        restartWritableDuringFailover(version, 100);
+
+        sim.expect("db1 is fenced", 3_000, () -> !db1.isWritable());
+        sim.expectAlways("db1 stays read-only", 20_000, () -> !db1.isWritable());
+
+        List.of(db2, last).forEach(replica -> replica.setApplierBlocked(false));
+        sim.expect("a replica is published", 15_000, () -> sim.master() != db1);
+        assertThat(steps(Step.Type.DATA_LOSS)).contains("lost acknowledged writes is unknown");
+        sim.expect("db1 has diverged", 15_000, () -> stateOf(db1).isDiverged());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_master_restarts_writable_and_seems_complete_then_its_loss_is_unknown(String version) {
+        restartWritableDuringFailover(version, 1);
+        db1.write();
+
+        sim.expect("db1 is published again", 5_000, () -> !sim.cluster().isWithdrawn());
+
+        assertThat(sim.master()).isSameAs(db1);
+        assertThat(steps(Step.Type.DATA_LOSS)).contains("has restarted writable", "is unknown");
+    }
+
     /** It was promoted by hand long ago, without resetting its replication. */
     @Test
     void when_the_old_master_returns_writable_with_a_stale_source_then_it_is_fenced() {

@@ -315,13 +315,12 @@ class HookScenarioTest extends Scenario {
     void when_the_master_returns_writable_without_its_last_transactions_then_it_is_fenced_before_pre_promote() {
         start(Setup.semiSync(MYSQL, 3).hook(PRE_PROMOTE, FAILS));
         cutFromMaster(last);
-        sim.run(300);
+        sim.run(3_000); // more writes than the applications can repeat before the next probe
         db1.kill();
         expectCommand("failover orders --candidate db2:3306 --force");
 
         db1.rebuildFrom(last); // as if the crash had lost what db3 lacks
-        // New writes would reuse the lost GTIDs; see "The old master returns writable" in docs/risks.md
-        sim.applications.isIdle = true;
+        sim.safety.onSemiSyncOffByHand(db1);
         db1.setWritable();
 
         sim.expect("db1 is fenced", 3_000, () -> !db1.isWritable());

@@ -3,67 +3,47 @@
 groups:
   - name: heliograph
     rules:
-      - alert: HeliographNodeDown
-        expr: up{job=~"heliograph.*"} == 0
-        for: 30s
+      # One alert for each problem of heliograph status. Only the nodes with a quorum count, because a node that is cut
+      # off blames the others. An alert cannot resolve until the group has had one leader for 30 seconds.
+      - alert: HeliographCritical
+        expr: |
+          max by (job, condition, cluster, node, store) (
+            heliograph_problem{severity="critical"} and on (job, instance) heliograph_raft_has_quorum == 1
+            or ALERTS{alertname="HeliographCritical", alertstate="firing"}
+              unless on (job) (heliograph_raft_has_quorum == 1 and heliograph_raft_term == heliograph_raft_term offset 30s)
+          )
+        for: 10s
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ or $labels.cluster $labels.node "The group" }}{{ with $labels.store }}/{{ . }}{{ end }}: {{ $labels.condition }}'
+          description: "heliograph status shows what has happened, and the next step."
+          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/{{ $labels.condition }}.md"
+      # A running switchover, failover or rebuild needs no operator.
+      - alert: HeliographWarning
+        expr: |
+          max by (job, condition, cluster, node, store) (
+            heliograph_problem{severity="warning", condition!="operation-running"} and on (job, instance) heliograph_raft_has_quorum == 1
+            or ALERTS{alertname="HeliographWarning", alertstate="firing"}
+              unless on (job) (heliograph_raft_has_quorum == 1 and heliograph_raft_term == heliograph_raft_term offset 30s)
+          )
+        for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} does not respond"
-          description: "Its data centre gets no new masters until the node is up again. The others continue while a majority is up."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/node-down.md"
+          summary: '{{ or $labels.cluster $labels.node "The group" }}{{ with $labels.store }}/{{ . }}{{ end }}: {{ $labels.condition }}'
+          description: "heliograph status shows what has happened, and the next step."
+          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/{{ $labels.condition }}.md"
+      # It also fires if no node responds, or if Prometheus has no node among its targets.
       - alert: HeliographNoLeader
-        expr: sum by (job) (heliograph_raft_is_leader * heliograph_raft_has_quorum) == 0 or absent(heliograph_raft_is_leader)
+        expr: |
+          (count by (job) (heliograph_raft_is_leader) or count by (job) (up{job=~"heliograph.*"}))
+            unless on (job) (heliograph_raft_is_leader * heliograph_raft_has_quorum == 1)
+          or absent(heliograph_raft_is_leader) and absent(up{job=~"heliograph.*"})
         for: 10s
         labels: { severity: critical }
         annotations:
           summary: "The group has no leader that commits writes"
           description: "Masters cannot be changed in any data centre. A majority of the nodes must be up and connected."
           runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/no-quorum.md"
-      - alert: HeliographNoQuorum
-        expr: heliograph_raft_has_quorum == 0
-        for: 30s
-        labels: { severity: warning }
-        annotations:
-          summary: "{{ $labels.instance }} has no connection to a majority"
-          description: "It delivers the last state it received, but gets no new writes."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/no-quorum.md"
-      - alert: HeliographMasterDead
-        # while the group has no leader, keep firing for the last known condition
-        expr: |
-          max by (job, cluster, condition) (heliograph_cluster_condition{severity="critical"}) == 1
-          or max by (job, cluster, condition) (last_over_time(heliograph_cluster_condition{severity="critical"}[1h])) == 1
-          unless on (job) max by (job) (min_over_time(heliograph_raft_is_leader[1m])) == 1
-        for: 10s
-        labels: { severity: critical }
-        annotations:
-          summary: "Applications cannot write safely to cluster {{ $labels.cluster }}: {{ $labels.condition }}"
-          description: "heliograph cluster show {{ $labels.cluster }} shows the probe results and the next step."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/{{ $labels.condition }}.md"
-      - alert: HeliographTopology
-        # A running operation needs no operator.
-        # HeliographFailoverNotReady reports a blocked failover. While the group has no leader, keep firing for the last known condition
-        expr: |
-          max by (job, cluster, condition) (
-            heliograph_cluster_condition{severity="warning", condition!="operation-running"}
-            unless (heliograph_cluster_condition{condition="failover-unavailable"} and on (job, instance, cluster) heliograph_failover_ready == 0)
-          ) == 1
-          or max by (job, cluster, condition) (last_over_time(heliograph_cluster_condition{severity="warning", condition!="operation-running"}[1h])) == 1
-          unless on (job) max by (job) (min_over_time(heliograph_raft_is_leader[1m])) == 1
-        for: 30s
-        labels: { severity: warning }
-        annotations:
-          summary: "Cluster {{ $labels.cluster }}: {{ $labels.condition }}"
-          description: "heliograph cluster show {{ $labels.cluster }} shows the probe results and the next step."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/{{ $labels.condition }}.md"
-      - alert: HeliographFailoverNotReady
-        # the leader's assessment counts, because the leader starts a failover
-        expr: max by (job, cluster) (heliograph_failover_ready{auto="true"} and on (job, instance) heliograph_raft_is_leader == 1) == 0
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: "Cluster {{ $labels.cluster }} would not fail over automatically"
-          description: "heliograph cluster show {{ $labels.cluster }} shows the blockers, and the command that resolves each."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/failover-unavailable.md"
       - alert: HeliographLeaderFlapping
         expr: increase(heliograph_leader_changes_total[15m]) > 5
         labels: { severity: warning }
@@ -71,14 +51,6 @@ groups:
           summary: "The leader changed {{ $value }} times in 15 minutes"
           description: "The network between the data centres, or a disk, is too slow for raft.election-timeout."
           runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/leader-flapping.md"
-      - alert: HeliographNodeCondition
-        expr: heliograph_node_condition == 1
-        for: 30s
-        labels: { severity: "{{ $labels.severity }}" }
-        annotations:
-          summary: "{{ $labels.instance }}{{ with $labels.store }}, store {{ . }}{{ end }}: {{ $labels.condition }}"
-          description: "heliograph status shows what has happened, and the next step."
-          runbook_url: "{{ $externalLabels.runbooks_url }}/docs/runbooks/{{ $labels.condition }}.md"
       - alert: HeliographLoginRejected
         expr: increase(heliograph_rejected_logins_total[15m]) > 0
         labels: { severity: warning }

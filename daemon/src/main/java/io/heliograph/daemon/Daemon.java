@@ -22,6 +22,7 @@ import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.DeliveryCheck;
 import io.heliograph.daemon.delivery.NewerMasters;
 import io.heliograph.daemon.delivery.StoreEpochs;
+import io.heliograph.daemon.delivery.StoreRecorder;
 import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.runtime.LiveController;
@@ -49,7 +50,6 @@ import io.heliograph.daemon.node.SnapshotScheduler;
 import io.heliograph.daemon.node.StartupException;
 import io.heliograph.daemon.node.StateMachineAdapter;
 import io.heliograph.daemon.notify.Notifier;
-import io.heliograph.daemon.notify.Problems;
 import io.heliograph.daemon.notify.Receiver;
 import io.heliograph.daemon.notify.Receivers;
 import io.heliograph.daemon.stores.StoreManager;
@@ -101,11 +101,13 @@ public final class Daemon implements AutoCloseable {
 
     private final LocalNode node;
     private final ApiServer server;
+    private final StoreRecorder recorder;
     private final OpenParts parts;
 
-    private Daemon(LocalNode node, ApiServer server, OpenParts parts) {
+    private Daemon(LocalNode node, ApiServer server, StoreRecorder recorder, OpenParts parts) {
         this.node = node;
         this.server = server;
+        this.recorder = recorder;
         this.parts = parts;
     }
 
@@ -181,7 +183,11 @@ public final class Daemon implements AutoCloseable {
                 FormatLevel.SUPPORTED);
         NewerMasters newer =
                 new NewerMasters(delivery, machine::state, configuration.kv().masterPrefix());
-        DeliveryCheck deliveryCheck = new DeliveryCheck(log, delivery, Configuration.INTERNAL_STORE);
+        String dataCentre = Objects.requireNonNullElse(
+                configuration.node().dataCentre(), configuration.node().id());
+        StoreRecorder recorder =
+                new StoreRecorder(log, machine::state, delivery, dataCentre, Configuration.INTERNAL_STORE);
+        DeliveryCheck deliveryCheck = new DeliveryCheck(log, machine::state, delivery, recorder);
 
         Configuration.Topology databases = configuration.topology();
         NamedServers named = new NamedServers(machine::state);
@@ -193,9 +199,7 @@ public final class Daemon implements AutoCloseable {
                 machine,
                 writes,
                 new LiveController.Settings(
-                        Objects.requireNonNullElse(
-                                configuration.node().dataCentre(),
-                                configuration.node().id()),
+                        dataCentre,
                         probes(logins),
                         () -> logins.get().kinds(),
                         alias -> logins.get().replication(alias),
@@ -217,7 +221,6 @@ public final class Daemon implements AutoCloseable {
                 log,
                 machine,
                 delivery,
-                deliveryCheck,
                 delivery::isOpen,
                 () -> warnings(newer, check, notifier, writes, controller));
         registerMetrics(node, controller, metrics);
@@ -239,6 +242,8 @@ public final class Daemon implements AutoCloseable {
         delivery.start();
         controller.start();
         parts.add(PeriodicTask.start("delivery-check", DeliveryCheck.PAUSE, controller::undeliverable));
+        parts.add(PeriodicTask.start("store-recorder", StoreRecorder.PAUSE, recorder::recordChanges));
+        parts.add(PeriodicTask.start("health", HealthCollector.PAUSE, health::refresh));
         startTasks(node, writes, parts);
         parts.add(new PeriodicTask(
                         "newer-masters",
@@ -246,7 +251,8 @@ public final class Daemon implements AutoCloseable {
                         () -> newer.round(keep -> writes.commit(keep, Runnable::run))))
                 .start();
         if (!receivers.isEmpty()) {
-            startNotifier(notifier, new Problems(log, () -> health.nodes().join(), health::clusters), writes, parts);
+            parts.add(new PeriodicTask("notifier", Notifier.PAUSE, () -> notifier.round(health::cached, writes)))
+                    .start();
         }
         parts.add(new CatchUpBarrier(log, machine::state, delivery)).start();
         LOG.info(
@@ -256,7 +262,7 @@ public final class Daemon implements AutoCloseable {
                 configuration.http().listen(),
                 configuration.raft().listen(),
                 configuration.node().dataDir());
-        return new Daemon(node, server, parts);
+        return new Daemon(node, server, recorder, parts);
     }
 
     private static Map<Hook, Path> hookPrograms(Configuration.Hooks hooks) {
@@ -321,12 +327,6 @@ public final class Daemon implements AutoCloseable {
         parts.add(PeriodicTask.start("format-upgrade", FormatUpgrade.PAUSE, upgrade::check));
         AddressRefresher names = new AddressRefresher(log, machine::state, writes);
         parts.add(PeriodicTask.start("address-refresher", AddressRefresher.PAUSE, names::round));
-    }
-
-    private static void startNotifier(Notifier notifier, Problems problems, WriteService writes, OpenParts parts) {
-        parts.add(PeriodicTask.start("problems", Problems.PAUSE, problems::refresh));
-        parts.add(new PeriodicTask("notifier", Notifier.PAUSE, () -> notifier.round(problems, writes)))
-                .start();
     }
 
     /** Runs first, so that nothing is written to disk if a port is taken. */
@@ -490,6 +490,7 @@ public final class Daemon implements AutoCloseable {
     /** Transfers leadership if this node leads, completes the requests in progress, then stops. Takes a few seconds. */
     @Override
     public void close() {
+        recorder.recordChanges();
         if (node.log().status().isLeader() && node.log().members().size() > 1) {
             node.log()
                     .transferLeadership()

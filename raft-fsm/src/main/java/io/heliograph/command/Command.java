@@ -56,6 +56,8 @@ public sealed interface Command {
         RECORD_LOSS(RecordLoss.class),
         BEGIN_REBUILD(BeginRebuild.class),
         ABORT_REBUILD(AbortRebuild.class),
+        RECORD_STORES(RecordStores.class),
+        FORGET_STORES(ForgetStores.class),
         BATCH(Batch.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
@@ -309,10 +311,10 @@ public sealed interface Command {
     record DeclareStopped(String alias, HostPort server) implements Command {}
 
     /**
-     * Records an operator's acknowledgement for a monitored cluster.
+     * Records an operator's acknowledgement.
      *
      * @param server drops the recorded identity and position of this server, so that its current data is accepted; null
-     *     ends the cooldown instead
+     *     ends the cooldown and the warning of a rejected publish instead, also for an unmonitored cluster
      */
     record Acknowledge(String alias, @Nullable HostPort server) implements Command {}
 
@@ -355,6 +357,24 @@ public sealed interface Command {
      * @param revision revision of the newest one
      */
     record RecordNotified(long revision) implements Command {}
+
+    /**
+     * Records the external stores of a node. Its other known stores become missing.
+     *
+     * @param stores all that the node has in its configuration
+     */
+    record RecordStores(String node, List<KnownStore> stores) implements Command {
+        public RecordStores {
+            stores = List.copyOf(stores);
+        }
+    }
+
+    /**
+     * Forgets stores of a node.
+     *
+     * @param name of one store, which is forgotten only if it is missing; null for all stores
+     */
+    record ForgetStores(String node, @Nullable String name) implements Command {}
 
     /**
      * Raises the format level of the group. Written when all members can read it.

@@ -86,6 +86,7 @@ final class GroupCommands {
         old.clusters().waiting().forEach(next.clusters()::declare);
         old.history().all().forEach(next.history()::add);
         next.setTokens(old.tokens());
+        next.setStores(old.stores());
         next.setNotified(old.notified());
 
         next.setPausedUntil(hasAutomatic ? ReplicatedState.INDEFINITELY : old.pausedUntil());

@@ -45,6 +45,11 @@ final class MasterCommands {
             boolean isSame = actual.address().equals(command.master().address());
             boolean isLate = isSame ? generation < cluster.generation() : generation <= cluster.generation();
             if (generation > 0 && isLate) {
+                if (!isSame) {
+                    now.clusters()
+                            .put(cluster.withRejectedPublish(new Tenure.RejectedPublish(
+                                    command.master().address(), generation, command.decidedAt(), by)));
+                }
                 return new Refused.OldGeneration(command.alias(), cluster.generation(), actual.address());
             }
             // a tool may repeat its call, or call after an operator has published the same master
@@ -63,7 +68,9 @@ final class MasterCommands {
             boolean confirms = now.desired().inherited(cluster.head()).isPresent()
                     && (generation == 0 || generation > cluster.generation());
             if (isSame && !cluster.isWithdrawn() && !confirms) {
-                now.clusters().put(cluster.withGeneration(Math.max(generation, cluster.generation())));
+                now.clusters()
+                        .put(cluster.withGeneration(Math.max(generation, cluster.generation()))
+                                .withRejectedPublish(null));
                 return unchanged(now, cluster);
             }
         }

@@ -6,6 +6,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.fsm.CommandResult.Done;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
+import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -91,7 +92,8 @@ final class Publisher {
                 known.map(RegisteredCluster::policyOrNull).orElse(null),
                 reparent,
                 known.map(RegisteredCluster::restrictions).orElse(FailoverRestrictions.NONE),
-                false);
+                false,
+                known.map(old -> tenureAfter(old, command, revision)).orElse(new Tenure(revision, null, null)));
         if (isChange) {
             // A reparent replaces this by the state that its leader has computed.
 
@@ -124,6 +126,14 @@ final class Publisher {
             masterChanges.add(revision.index());
         }
         return new Done(revision, true, set.entries());
+    }
+
+    private static Tenure tenureAfter(RegisteredCluster old, SetMaster command, Revision revision) {
+        HostPort address = old.master().address();
+        Revision since = old.tenure().since();
+        return address.equals(command.master().address())
+                ? new Tenure(since, old.formerMaster(), null)
+                : new Tenure(revision, new Tenure.FormerMaster(address, since, command.decidedAt()), null);
     }
 
     static WriteSet publish(ReplicatedState now, RegisteredCluster cluster, long decidedAt, List<String> changed) {

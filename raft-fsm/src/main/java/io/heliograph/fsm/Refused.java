@@ -3,7 +3,7 @@ package io.heliograph.fsm;
 import io.heliograph.net.HostPort;
 import org.jspecify.annotations.Nullable;
 
-/** The command was rejected, and has changed nothing. Each record is one cause, with the values that explain it. */
+/** The command was rejected, and has changed no key. Each record is one cause, with the values that explain it. */
 public sealed interface Refused extends CommandResult {
 
     /** The class of the cause, which determines the HTTP status. */
@@ -71,7 +71,7 @@ public sealed interface Refused extends CommandResult {
         }
     }
 
-    /** The cluster has a master of this higher generation. */
+    /** The cluster has a master of this higher generation. The rejection is recorded in its {@link Tenure}. */
     record OldGeneration(String alias, long generation, HostPort actual) implements Refused {
         @Override
         public Reason reason() {

@@ -43,7 +43,13 @@ public record RegisteredCluster(
         @Nullable FailoverPolicy policyOrNull,
         @Nullable Reparent reparentOrNull,
         FailoverRestrictions restrictions,
-        boolean isWithdrawn) {
+        boolean isWithdrawn,
+        Tenure tenure) {
+
+    /** The previous master; null if the master has never changed. */
+    public Tenure.@Nullable FormerMaster formerMaster() {
+        return tenure.former();
+    }
 
     /** Whether it fails over automatically; {@link FailoverPolicy#NONE} for an unmonitored cluster. */
     public FailoverPolicy policy() {
@@ -153,7 +159,8 @@ public record RegisteredCluster(
                 policyOrNull,
                 reparentOrNull,
                 restrictions,
-                isWithdrawn);
+                isWithdrawn,
+                tenure);
     }
 
     RegisteredCluster withWithdrawn(boolean next) {
@@ -168,7 +175,8 @@ public record RegisteredCluster(
                 policyOrNull,
                 reparentOrNull,
                 restrictions,
-                next);
+                next,
+                tenure);
     }
 
     RegisteredCluster withGeneration(long next) {
@@ -183,7 +191,8 @@ public record RegisteredCluster(
                 policyOrNull,
                 reparentOrNull,
                 restrictions,
-                isWithdrawn);
+                isWithdrawn,
+                tenure);
     }
 
     /** Null also drops the policy, the last reparent and all pauses; a cooldown stays. */
@@ -199,7 +208,8 @@ public record RegisteredCluster(
                 next == null ? null : policyOrNull,
                 next == null ? null : reparentOrNull,
                 next == null ? FailoverRestrictions.NONE.withCooldownUntil(restrictions.cooldownUntil()) : restrictions,
-                isWithdrawn);
+                isWithdrawn,
+                tenure);
     }
 
     public RegisteredCluster withPolicy(FailoverPolicy next) {
@@ -214,7 +224,8 @@ public record RegisteredCluster(
                 next,
                 reparentOrNull,
                 restrictions,
-                isWithdrawn);
+                isWithdrawn,
+                tenure);
     }
 
     RegisteredCluster withReparent(@Nullable Reparent next) {
@@ -229,7 +240,8 @@ public record RegisteredCluster(
                 policyOrNull,
                 next,
                 restrictions,
-                isWithdrawn);
+                isWithdrawn,
+                tenure);
     }
 
     RegisteredCluster withRestrictions(FailoverRestrictions next) {
@@ -244,6 +256,23 @@ public record RegisteredCluster(
                 policyOrNull,
                 reparentOrNull,
                 next,
-                isWithdrawn);
+                isWithdrawn,
+                tenure);
+    }
+
+    RegisteredCluster withRejectedPublish(Tenure.@Nullable RejectedPublish next) {
+        return new RegisteredCluster(
+                alias,
+                name,
+                prefix,
+                master,
+                revision,
+                generation,
+                monitoringOrNull,
+                policyOrNull,
+                reparentOrNull,
+                restrictions,
+                isWithdrawn,
+                new Tenure(tenure.since(), tenure.former(), next));
     }
 }

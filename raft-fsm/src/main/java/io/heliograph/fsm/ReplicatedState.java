@@ -1,6 +1,7 @@
 package io.heliograph.fsm;
 
 import io.heliograph.command.FormatLevel;
+import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 
 /**
@@ -20,6 +21,7 @@ public final class ReplicatedState {
     private final DesiredState desired = new DesiredState(clusters);
     private final MasterHistory history = new MasterHistory();
     private volatile AccessTokens tokens = AccessTokens.NONE;
+    private volatile KnownStores stores = KnownStores.NONE;
     private volatile long notified;
     private volatile long pausedUntil;
     private volatile RecentFailovers recentFailovers = RecentFailovers.NONE;
@@ -111,6 +113,18 @@ public final class ReplicatedState {
         recentFailovers = next;
     }
 
+    /** For a moment, it can include the stores of a node that is no longer a member. */
+    public KnownStores stores() {
+        return stores;
+    }
+
+    /** Returns whether they have changed. */
+    boolean setStores(KnownStores next) {
+        boolean isChange = !next.equals(stores);
+        stores = next;
+        return isChange;
+    }
+
     public AccessTokens tokens() {
         return tokens;
     }
@@ -142,6 +156,11 @@ public final class ReplicatedState {
     /** Log index of the last applied command, 0 for none. */
     public long lastIndex() {
         return lastIndex;
+    }
+
+    /** The revision that corresponds to {@link #lastIndex}. */
+    public Revision lastRevision() {
+        return Revision.of(epoch, lastIndex);
     }
 
     /**

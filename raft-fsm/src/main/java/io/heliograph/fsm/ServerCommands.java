@@ -139,10 +139,15 @@ final class ServerCommands {
                         || known.roles().of(server).hasAbandonedClone())) {
             return outOfService(known, server);
         }
+        if (known == null) {
+            return new Refused.UnknownCluster(command.alias());
+        } else if (server == null) {
+            RegisteredCluster next = known.withRestrictions(known.restrictions().withCooldownUntil(0))
+                    .withRejectedPublish(null);
+            now.clusters().put(next);
+            return new CommandResult.Done(next.revision(), !next.equals(known), List.of());
+        }
         return ClusterCommands.updateMonitored(now, command.alias(), cluster -> {
-            if (server == null) {
-                return cluster.withRestrictions(cluster.restrictions().withCooldownUntil(0));
-            }
             Monitoring monitoring = cluster.monitoring().orElseThrow();
             List<KnownServer> others = monitoring.known().stream()
                     .filter(each -> !each.server().equals(server))

@@ -1,5 +1,6 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.KnownStore;
 import io.heliograph.format.RecordCodec;
 import io.heliograph.format.SnapshotProto;
 import io.heliograph.kv.Entry;
@@ -37,7 +38,8 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
             long pausedUntil,
             RecentFailovers recentFailovers,
             long snapshotEpoch,
-            Map<String, Revision> inherited) {
+            Map<String, Revision> inherited,
+            List<KnownStore> stores) {
 
         static GroupState of(String name, ReplicatedState state) {
             return new GroupState(
@@ -53,7 +55,8 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
                     state.pausedUntil(),
                     state.recentFailovers(),
                     state.desired().snapshotEpoch,
-                    state.desired().inherited);
+                    state.desired().inherited,
+                    state.stores().all());
         }
     }
 
@@ -91,6 +94,7 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
         group.history.forEach(state.history()::add);
         state.history().flush();
         state.setTokens(group.tokens);
+        state.setStores(new KnownStores(group.stores));
         state.setNotified(group.notified);
         state.setPausedUntil(group.pausedUntil);
         state.setRecentFailovers(group.recentFailovers);

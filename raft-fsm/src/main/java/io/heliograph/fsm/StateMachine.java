@@ -228,6 +228,8 @@ public final class StateMachine {
                 now.setNotified(Math.max(now.notified(), ((RecordNotified) command).revision()));
                 yield withoutKeys(true);
             }
+            case RECORD_STORES -> withoutKeys(now.setStores(now.stores().after((Command.RecordStores) command)));
+            case FORGET_STORES -> withoutKeys(now.setStores(now.stores().after((Command.ForgetStores) command)));
             case RAISE_LEVEL -> groups.raiseLevel(now, (RaiseLevel) command);
             case ATTRIBUTED, BATCH -> throw new IllegalStateException(command.type() + " is not nested");
         };

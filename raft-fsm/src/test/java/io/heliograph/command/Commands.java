@@ -166,6 +166,8 @@ final class Commands {
         examples.add(new CreateToken(TOKEN));
         examples.add(new RevokeToken("alice", List.of("sha256$c2FsdA$aGFzaA"), List.of("sha256$c2FsdA$b3RoZXI")));
         examples.add(new RecordNotified(1_099_511_627_778L));
+        examples.add(recordStores("dc1"));
+        examples.add(new Command.ForgetStores("dc1", "consul"));
         examples.add(new BeginReparent(
                 "orders", 1_099_511_627_778L, REPARENT, 1_700_000_000_000L, FailoverLimit.DEFAULT, true));
         examples.add(new Command.ReleaseFailovers(List.of("orders", "users"), 1_700_000_000_000L));
@@ -400,7 +402,19 @@ final class Commands {
                 RevokeToken.class,
                 Combinators.combine(text().ofMaxLength(20), texts, texts).as(RevokeToken::new),
                 RecordNotified.class,
-                Arbitraries.longs().map(RecordNotified::new));
+                Arbitraries.longs().map(RecordNotified::new),
+                Command.RecordStores.class,
+                text().ofMaxLength(3).map(Commands::recordStores),
+                Command.ForgetStores.class,
+                Combinators.combine(
+                                text().ofMaxLength(3),
+                                Arbitraries.of("consul", "etcd").injectNull(0.5))
+                        .as(Command.ForgetStores::new));
+    }
+
+    public static Command.RecordStores recordStores(String node) {
+        return new Command.RecordStores(
+                node, List.of(new KnownStore(node, "east", "consul", "consul", "dc2/consul", new Revision(7), true)));
     }
 
     private static Map<Class<? extends Command>, Arbitrary<? extends Command>> ofEpochs() {

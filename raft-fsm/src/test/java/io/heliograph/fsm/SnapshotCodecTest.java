@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.heliograph.command.AccessToken;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
+import io.heliograph.command.Commands;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.KnownServer;
@@ -53,6 +54,7 @@ class SnapshotCodecTest {
                 new AccessToken("hook", "write", List.of("orders"), "sha256$c2FsdA$aGFzaA", "alice", 9, 99)));
         m.done(new Command.RevokeToken("old", List.of("sha256$c2FsdA$b2xk"), List.of()));
         m.done(new Command.RecordNotified(7));
+        m.done(Commands.recordStores("dc1"));
         m.done(new Command.Pause("", null, 97, 9, ""));
         beginFailover(m);
         return m;

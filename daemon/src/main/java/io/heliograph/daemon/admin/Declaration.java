@@ -12,6 +12,7 @@ import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.masters.Decision;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.Tenure;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -146,7 +147,8 @@ public record Declaration(
                         false),
                 null,
                 FailoverRestrictions.NONE,
-                false);
+                false,
+                Tenure.NONE);
     }
 
     /**

@@ -78,7 +78,9 @@ public final class Pauses {
      */
     public static WriteOutcome endCooldown(WriteService service, RegisteredCluster cluster) {
         long until = cluster.restrictions().cooldownUntil();
-        boolean hasExpired = until > 0 && until <= System.currentTimeMillis();
+        boolean hasExpired = until > 0
+                && until <= System.currentTimeMillis()
+                && cluster.tenure().rejected() == null;
         WriteOutcome outcome = service.append(new Command.Acknowledge(cluster.alias(), null));
         return hasExpired && outcome instanceof WriteOutcome.Committed ? WriteOutcome.Committed.UNCHANGED : outcome;
     }

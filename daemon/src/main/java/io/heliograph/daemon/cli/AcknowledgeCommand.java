@@ -8,7 +8,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "acknowledge",
         description = {
-            "End the cooldown that follows an automatic failover.",
+            "End the cooldown that follows an automatic failover, and the warning of a rejected publish.",
             "During the cooldown, which lasts an hour by default, the cluster does not fail over"
                     + " automatically again. If the master is dead and nothing else blocks its failover, this"
                     + " command starts that failover at once."
@@ -26,6 +26,9 @@ final class AcknowledgeCommand extends WriteCommand {
 
     @Override
     String summary(JsonNode response) {
-        return summary(response, "the cooldown of " + alias + " has ended", alias + " is not in cooldown");
+        return summary(
+                response,
+                "acknowledged: " + alias + " has no cooldown, and no warning of a rejected publish",
+                alias + " is not in cooldown");
     }
 }

@@ -19,7 +19,8 @@ import picocli.CommandLine.Parameters;
             MemberCommand.ListAll.class,
             MemberCommand.Add.class,
             MemberCommand.Remove.class,
-            MemberCommand.Replace.class
+            MemberCommand.Replace.class,
+            MemberCommand.RetireStore.class
         })
 final class MemberCommand {
 
@@ -31,7 +32,10 @@ final class MemberCommand {
 
     /** Base class of the subcommands that change members. */
     abstract static class MemberSubcommand extends ClientCommand {
-        @Parameters(paramLabel = "ID", description = "The id of the node, which is node.id in its configuration.")
+        @Parameters(
+                index = "0",
+                paramLabel = "ID",
+                description = "The id of the node, which is node.id in its configuration.")
         String id = "";
     }
 
@@ -124,6 +128,29 @@ final class MemberCommand {
                     id + " can now join from " + raft
                             + "; it needs a certificate that is issued after this command, and becomes a voter when it has"
                             + " caught up");
+        }
+    }
+
+    /** {@code heliograph member retire-store}. */
+    @Command(
+            name = "retire-store",
+            description = {
+                "Forget a store that you have removed from the configuration of a node.",
+                "Its keys stay as they are, so first make sure that nothing reads them."
+            },
+            footer = "heliograph member retire-store dc3 consul")
+    static final class RetireStore extends MemberSubcommand {
+        @Parameters(
+                index = "1",
+                paramLabel = "STORE",
+                description = "The name of the store, as heliograph status shows it.")
+        String store = "";
+
+        @Override
+        public Integer call() {
+            return print(
+                    api().call("DELETE", path(id) + "/stores/" + ApiClient.encoded(store), ""),
+                    "the store " + id + "/" + store + " was retired");
         }
     }
 }

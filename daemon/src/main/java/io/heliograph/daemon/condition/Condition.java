@@ -19,6 +19,10 @@ public enum Condition {
     MASTER_UNMONITORED(Impact.NO_FAILOVER, "has a master that is not monitored"),
     STANDBY_CLUSTER(Impact.NONE, "replicates from another cluster"),
 
+    // the publication of the master
+    OLD_MASTER(Impact.WRONG_MASTER, "names an old master"),
+    PUBLISH_REJECTED(Impact.DOUBTFUL_MASTER, "has rejected a new master"),
+
     // a replica
     DEAD_REPLICA(Impact.STALE_READS, "has a replica that does not respond"),
     REPLICATION_STOPPED(Impact.STALE_READS, "has broken replication"),
@@ -50,9 +54,11 @@ public enum Condition {
     NOTIFICATIONS_FAILING(Impact.NONE_YET, "cannot deliver notifications"),
     CERTIFICATE_EXPIRY(Impact.NONE_YET, "needs a new certificate"),
     CONFIGURATION_NOT_APPLIED(Impact.NONE_YET, "does not use its new configuration"),
+    CONFIGURATION_DIFFERS(Impact.NONE_YET, "has nodes with different hooks or notifications"),
 
     // a store
     STORE_DOWN(Impact.LATE_MASTERS, "is down"),
+    STORE_MISSING(Impact.LATE_MASTERS, "is missing from its node's configuration"),
     STORE_BEHIND(Impact.LATE_MASTERS, "is not up to date"),
     STORE_CONFLICT(Impact.NO_NEW_MASTERS, "conflicts with another writer");
 

@@ -15,6 +15,7 @@ public enum Impact {
     ONE_COPY(Severity.CRITICAL, "Applications can write, but their newest writes exist only on the master."),
     NO_NEW_MASTERS(Severity.CRITICAL, "Applications keep their current masters. They would not learn of a new one."),
     BRIEF_OUTAGE(Severity.WARNING, "Writes fail until the new master is writable."),
+    DOUBTFUL_MASTER(Severity.WARNING, "If the master has really changed, applications still connect to the old one."),
     STRAY_WRITES(Severity.WARNING, "Any write to this server would be missing on the master."),
     UNRELIABLE_LOOKUP(
             Severity.WARNING, "Applications in that data centre may get a wrong address for a master, or none."),

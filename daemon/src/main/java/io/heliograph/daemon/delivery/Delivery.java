@@ -2,6 +2,7 @@ package io.heliograph.daemon.delivery;
 
 import io.heliograph.daemon.layout.KeyLayout;
 import io.heliograph.fsm.DesiredState;
+import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
@@ -314,13 +315,15 @@ public final class Delivery implements AutoCloseable {
         return worker == null ? Map.of() : worker.unpublishable(limit);
     }
 
-    /**
-     * The revision of a head that a store is known to hold; {@link Revision#NONE} if that is unknown, or the store has
-     * no master for it.
-     */
-    public Revision held(String store, String head) {
-        DeliveryWorker worker = workers.get(store);
-        return worker == null ? Revision.NONE : worker.held(head);
+    /** By store, those of the clusters whose newest write set it is not known to hold. */
+    public Map<String, List<UnconfirmedMaster>> unconfirmed(Collection<RegisteredCluster> clusters) {
+        Map<String, List<UnconfirmedMaster>> found = new LinkedHashMap<>();
+        workers.forEach((name, worker) -> found.put(
+                name,
+                clusters.stream()
+                        .flatMap(cluster -> worker.unconfirmed(cluster).stream())
+                        .toList()));
+        return found;
     }
 
     /** For each store, whether it is known to hold all these heads, at these revisions or newer ones, without drift. */

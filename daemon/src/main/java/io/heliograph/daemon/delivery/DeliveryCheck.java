@@ -1,21 +1,23 @@
 package io.heliograph.daemon.delivery;
 
+import io.heliograph.command.Command;
+import io.heliograph.command.KnownStore;
 import io.heliograph.daemon.group.Empty;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.group.QueriesProto;
 import io.heliograph.daemon.group.QueryFormat;
+import io.heliograph.fsm.KnownStores;
+import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -26,10 +28,7 @@ import java.util.stream.Collectors;
  */
 public final class DeliveryCheck {
 
-    /**
-     * Between two periodic calls of {@link #problems}, from which this node learns the stores of a node before that
-     * node fails.
-     */
+    /** Between two periodic calls of {@link #problems}, for the warnings of the readiness. */
     public static final Duration PAUSE = Duration.ofSeconds(5);
 
     private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(2);
@@ -38,24 +37,10 @@ public final class DeliveryCheck {
 
     /**
      * @param isCurrent whether the node has applied the leader's commit index in time
-     * @param stores for each store, why it would not receive a write; empty if it would. The key is the same on all
-     *     writers of a store: {@code NODE/STORE}, or {@code @DATACENTER} for a Consul datacenter that nodes reach
-     *     through their own agents
-     * @param receipts what the node knows of each node, so that a restart of one node loses nothing
+     * @param faults by the name of each store that would not receive a write, the reason
+     * @param stores the external stores in the node's configuration, which the log may not have yet
      */
-    private record Report(boolean isCurrent, Map<String, String> stores, Map<String, LastReceipt> receipts) {}
-
-    /**
-     * What is known of a node.
-     *
-     * @param stores those of its last report
-     * @param receivedUpTo the applied index of the observer when that data centre was last seen to receive
-     */
-    private record LastReceipt(Set<String> stores, long receivedUpTo) {
-        LastReceipt newer(LastReceipt other) {
-            return other.receivedUpTo > receivedUpTo ? other : this;
-        }
-    }
+    private record Report(boolean isCurrent, Map<String, String> faults, List<KnownStore> stores) {}
 
     private static final QueryFormat<Empty, Report> RECEIVING_QUERY = new QueryFormat<>(
             "receiving",
@@ -63,40 +48,31 @@ public final class DeliveryCheck {
             QueriesProto.ReceivingResponse.getDefaultInstance()) {};
 
     private final ReplicatedLog log;
+    private final Supplier<ReplicatedState> state;
     private final Delivery delivery;
-    private final String internalStore;
+    private final StoreRecorder recorder;
     private final GroupQuery<Empty, Report> query;
-    private final Map<String, LastReceipt> receipts = new ConcurrentHashMap<>();
 
-    /**
-     * The nodes that did not respond or lagged in the last call of {@link #problems}, and for which no other node
-     * writes.
-     */
-    private volatile Set<String> cutOff = Set.of();
-
-    /** @param internalStore name of the store that no proxy reads */
-    public DeliveryCheck(ReplicatedLog log, Delivery delivery, String internalStore) {
+    public DeliveryCheck(
+            ReplicatedLog log, Supplier<ReplicatedState> state, Delivery delivery, StoreRecorder recorder) {
         this.log = log;
+        this.state = state;
         this.delivery = delivery;
-        this.internalStore = internalStore;
+        this.recorder = recorder;
         this.query = new GroupQuery<>(log, RECEIVING_QUERY, unused -> report());
     }
 
     private CompletableFuture<Report> report() {
-        Map<String, String> stores = new TreeMap<>();
+        Map<String, String> faults = new TreeMap<>();
         for (StoreStatus store : delivery.status()) {
-            String name = log.status().self() + "/" + store.name();
-            String target = delivery.standbyFor(store.name()).orElse(name);
-            boolean isUp = store.state() == StoreStatus.State.UP;
-            String problem = isUp ? "lags behind" : "is " + store.state().text();
-            if (!store.name().equals(internalStore)) {
-                stores.put(
-                        target.contains("@") ? target.substring(target.indexOf('@')) : target,
-                        isUp && store.lagMillis() <= MAX_LAG.toMillis() ? "" : "the store " + name + " " + problem);
+            if (store.state() != StoreStatus.State.UP) {
+                faults.put(store.name(), "is " + store.state().text());
+            } else if (store.lagMillis() > MAX_LAG.toMillis()) {
+                faults.put(store.name(), "lags behind");
             }
         }
-        return log.catchUp(CATCH_UP_TIMEOUT)
-                .handle((index, failure) -> new Report(failure == null, stores, Map.copyOf(receipts)));
+        List<KnownStore> stores = recorder.current().stores();
+        return log.catchUp(CATCH_UP_TIMEOUT).handle((index, failure) -> new Report(failure == null, faults, stores));
     }
 
     /**
@@ -104,66 +80,44 @@ public final class DeliveryCheck {
      * three seconds.
      */
     public List<String> problems() {
-        long applied = log.status().lastApplied();
         Map<String, Optional<Report>> reports = new TreeMap<>();
-        query.broadcast(new Empty(), QUERY_TIMEOUT).join().forEach((member, report) -> {
-            reports.put(member.id(), report);
-            report.ifPresent(each ->
-                    each.receipts.forEach((node, receipt) -> receipts.merge(node, receipt, LastReceipt::newer)));
-        });
-        receipts.keySet().retainAll(reports.keySet());
-        Set<String> receiving = reports.values().stream()
+        query.broadcast(new Empty(), QUERY_TIMEOUT)
+                .join()
+                .forEach((member, report) -> reports.put(member.id(), report));
+        Set<KnownStore.Target> receiving = reports.values().stream()
                 .flatMap(Optional::stream)
                 .filter(Report::isCurrent)
-                .flatMap(report -> report.stores.entrySet().stream())
-                .filter(store -> store.getValue().isEmpty())
-                .map(Map.Entry::getKey)
+                .flatMap(report -> report.stores.stream().filter(store -> !report.faults.containsKey(store.name())))
+                .map(KnownStore::target)
                 .collect(Collectors.toSet());
+
+        KnownStores known = state.get().stores();
         List<String> problems = new ArrayList<>();
-        Set<String> missing = new HashSet<>();
-        reports.forEach((node, report) -> {
-            if (report.filter(Report::isCurrent).isPresent()) {
-                Set<String> stores = report.get().stores.keySet();
-                receipts.compute(
-                        node,
-                        (unused, last) -> new LastReceipt(
-                                stores, last == null || receiving.containsAll(stores) ? applied : last.receivedUpTo));
-                report.get().stores.forEach((id, problem) -> {
-                    if (!receiving.contains(id)) {
-                        problems.add(problem + ", and would keep the old master");
-                    }
-                });
-            } else if (isCovered(node, receiving)) {
-                receipts.computeIfPresent(node, (unused, last) -> new LastReceipt(last.stores, applied));
-            } else {
-                missing.add(node);
-                problems.add("the node " + node + (report.isEmpty() ? " does not respond" : " lags behind the leader")
+        reports.forEach((node, response) -> {
+            Report report = response.filter(Report::isCurrent).orElse(null);
+            if (report != null) {
+                known.after(new Command.RecordStores(node, report.stores)).of(node).stream()
+                        .filter(store -> !receiving.contains(store.target()))
+                        .forEach(store -> problems.add("the store " + store.path() + " "
+                                + (store.isMissing()
+                                        ? "is missing from its node's configuration"
+                                        : report.faults.get(store.name()))
+                                + ", and would keep the old master"));
+            } else if (!isCovered(node, known.of(node), receiving)) {
+                problems.add("the node " + node + (response.isEmpty() ? " does not respond" : " lags behind the leader")
                         + ", so that its data centre would keep the old master");
             }
         });
-        cutOff = missing;
         return problems;
-    }
-
-    /**
-     * For a data centre that is cut off, the last index in the log that it is known to have received. Empty for any
-     * other, for one that no running node has ever seen, and for one that has only its internal store.
-     */
-    public OptionalLong lastIndexIfCutOff(String node) {
-        LastReceipt last = receipts.get(node);
-        return last != null && !last.stores.isEmpty() && cutOff.contains(node)
-                ? OptionalLong.of(last.receivedUpTo)
-                : OptionalLong.empty();
     }
 
     /**
      * Whether other nodes deliver to all stores of this one. If its stores are unknown, one store with a second writer
      * is enough.
      */
-    private boolean isCovered(String node, Set<String> receiving) {
-        LastReceipt last = receipts.get(node);
-        return last == null
-                ? receiving.stream().anyMatch(id -> id.startsWith(node + "/") || id.equals("@" + node))
-                : !last.stores.isEmpty() && receiving.containsAll(last.stores);
+    private static boolean isCovered(String node, List<KnownStore> stores, Set<KnownStore.Target> receiving) {
+        return stores.isEmpty()
+                ? receiving.stream().anyMatch(target -> target.owner().equals(node))
+                : stores.stream().map(KnownStore::target).allMatch(receiving::contains);
     }
 }

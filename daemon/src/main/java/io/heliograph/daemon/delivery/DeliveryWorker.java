@@ -2,6 +2,7 @@ package io.heliograph.daemon.delivery;
 
 import io.heliograph.daemon.layout.KeyLayout;
 import io.heliograph.fsm.DesiredState;
+import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.StoreException;
@@ -15,6 +16,7 @@ import io.heliograph.kv.StoreResult.Rejected;
 import io.heliograph.kv.StoreResult.Unavailable;
 import io.heliograph.kv.StoreResult.Unpublishable;
 import io.heliograph.kv.WriteSet;
+import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -55,6 +57,9 @@ final class DeliveryWorker {
     private static final Duration POISON_PAUSE = Duration.ofSeconds(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(DeliveryWorker.class);
+    /** A store that has accepted no write set for this long is not working through its backlog. */
+    private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(5);
+
     private static final Duration IDLE = Duration.ofSeconds(1);
 
     /** A catch-up has stalled when it has held a change back for longer than this. */
@@ -97,6 +102,9 @@ final class DeliveryWorker {
 
     /** Whether this node has no quorum, and a standby writer keeps the store current. */
     private volatile boolean isStandbyActive;
+
+    /** When the store last accepted a write set, by {@link #clock}. */
+    private volatile long acceptedMillis = Long.MIN_VALUE;
 
     /**
      * @param owner this group as the owner of the store
@@ -470,6 +478,7 @@ final class DeliveryWorker {
             Write write = batch.get(i);
             StoreResult result = results.get(i);
             metrics.attempted(store.name(), result.type());
+            write.head.hasFailed = !(result instanceof Delivered || result instanceof AlreadyCurrent);
             boolean isSettled;
             if (result instanceof Unavailable unavailable) {
                 isSettled = settleTimeout(write, unavailable.cause(), batch.size() == 1);
@@ -518,6 +527,8 @@ final class DeliveryWorker {
                 metrics.repaired(store.name());
             }
             health.settled(head);
+            acceptedMillis = clock.millis();
+            head.read = null;
             head.delivered = write.set.revision();
             head.settle();
             backlog.remove(head);
@@ -627,13 +638,32 @@ final class DeliveryWorker {
         return found;
     }
 
-    /**
-     * The revision of a head that the store is known to hold; none if that is unknown, or the store names no master for
-     * it.
-     */
-    Revision held(String name) {
-        HeadState head = heads.get(name);
-        return head == null || head.unpublishable != null ? Revision.NONE : delivered(head);
+    /** Empty if the store holds the newest write set of the cluster. */
+    Optional<UnconfirmedMaster> unconfirmed(RegisteredCluster cluster) {
+        HeadState head = heads.getOrDefault(cluster.head(), new HeadState(cluster.head()));
+        HostPort read = health.isDown() ? null : addressIn(head.read);
+        if (read == null && head.holds(cluster.revision())) {
+            return Optional.empty();
+        }
+        boolean isWorking = !health.isDown() && acceptedMillis > clock.millis() - PROGRESS_TIMEOUT.toMillis();
+        UnconfirmedMaster.Progress progress = UnconfirmedMaster.Progress.STALLED;
+        if (head.unpublishable != null) {
+            progress = UnconfirmedMaster.Progress.UNPUBLISHABLE;
+        } else if (isWorking
+                && read == null
+                && !head.hasFailed
+                && !store.catchUp().holdsBack(cluster.revision())) {
+            progress = UnconfirmedMaster.Progress.QUEUED;
+        }
+        return Optional.of(new UnconfirmedMaster(cluster.alias(), delivered(head), read, progress));
+    }
+
+    private static @Nullable HostPort addressIn(@Nullable String value) {
+        try {
+            return value == null ? null : HostPort.parse(value);
+        } catch (IllegalArgumentException e) {
+            return null; // the key is empty, or the store's layout has another kind of value
+        }
     }
 
     private static Revision delivered(@Nullable HeadState head) {

@@ -30,6 +30,12 @@ final class HeadState {
     /** Why the store cannot publish this master; null if it can. That is no fault of the store. */
     volatile StoreResult.@Nullable Unpublishable unpublishable;
 
+    /** The value of the head key, as a drift check has read it after a refusal or a drift; otherwise null. */
+    volatile @Nullable String read;
+
+    /** Whether the last attempt to write this head has failed. */
+    volatile boolean hasFailed;
+
     /** When the head became due, in milliseconds of the clock. Parking does not change it. */
     long waitingSince;
 

@@ -12,13 +12,16 @@ import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.Tenure;
 import io.heliograph.net.HostPort;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  * @param isWithdrawn see {@link RegisteredCluster#isWithdrawn}
  * @param isAutomatic whether automatic failover is on, even if paused
  * @param status null if it is not monitored
+ * @param named one for each data centre; empty until the nodes have been queried
+ * @param rejected see {@link Tenure#rejected}
  */
 public record ClusterReport(
         String alias,
@@ -35,18 +40,22 @@ public record ClusterReport(
         Map<HostPort, String> dataCentres,
         boolean isWithdrawn,
         boolean isAutomatic,
-        @Nullable ClusterStatus status) {
+        @Nullable ClusterStatus status,
+        List<NamedMaster> named,
+        Tenure.@Nullable RejectedPublish rejected) {
 
     private static final String WITHDRAWN = "its master is withdrawn, and no master has been published since";
 
-    public static ClusterReport of(RegisteredCluster cluster, LiveController controller) {
+    static ClusterReport of(RegisteredCluster cluster, LiveController controller, List<NamedMaster> named) {
         return new ClusterReport(
                 cluster.alias(),
                 cluster.master(),
                 cluster.monitoring().map(each -> each.placement().dataCentres()).orElse(Map.of()),
                 cluster.isWithdrawn(),
                 cluster.policy().isAutomatic(),
-                controller.status(cluster.alias()).orElse(null));
+                controller.status(cluster.alias()).orElse(null),
+                named,
+                cluster.tenure().rejected());
     }
 
     /** The worst first. A warning that follows from the fault of a server is a consequence of that fault. */
@@ -97,7 +106,28 @@ public record ClusterReport(
                                             + " to DNS. The nodes then publish its address by themselves. If the name is mistyped, publish the right one."))
                     .withImpact(Impact.NO_MASTER_FOUND));
         }
+        oldMasters().forEach(old -> all.add(old.condition(alias, master.address())));
+        if (rejected != null) {
+            all.add(conditionOf(rejected));
+        }
         return all;
+    }
+
+    Stream<NamedMaster> oldMasters() {
+        return named.stream().filter(each -> each.state() == NamedMaster.State.OLD);
+    }
+
+    private ActiveCondition conditionOf(Tenure.RejectedPublish publish) {
+        Remedy remedy =
+                Remedy.of("Ask your failover tool which server is the master. If that is not " + master.address()
+                        + ", publish it without a generation. Otherwise, end this warning with heliograph acknowledge "
+                        + alias + ".");
+        return ActiveCondition.of(
+                        Condition.PUBLISH_REJECTED,
+                        (publish.by().isEmpty() ? "a caller" : "the caller " + publish.by()) + " tried to publish "
+                                + publish.master() + ", but its generation " + publish.generation() + " was too old",
+                        remedy)
+                .withSince(Instant.ofEpochMilli(publish.decidedAt()));
     }
 
     private @Nullable Readiness readiness() {
@@ -133,7 +163,8 @@ public record ClusterReport(
         } else if (readiness() == null) {
             return Badge.UNKNOWN;
         }
-        boolean isOtherOutage = severity() == Severity.CRITICAL
+        boolean isOtherOutage = problems().stream()
+                        .anyMatch(each -> each.severity() == Severity.CRITICAL && !each.is(Condition.OLD_MASTER))
                 && problems().stream().noneMatch(each -> each.is(Condition.DEAD_MASTER));
         return isOtherOutage ? new Badge(Severity.WARNING, "only if the master dies") : new Badge(Severity.OK, "ready");
     }

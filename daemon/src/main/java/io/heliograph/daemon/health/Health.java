@@ -37,6 +37,8 @@ public record Health(List<NodeHealth> nodes, List<ClusterReport> clusters, List<
         if (!nodes.isEmpty() && nodes.stream().noneMatch(NodeHealth::isLeader)) {
             foldLostQuorum(problems);
         }
+        StaleDataCentre.fold(nodes, clusters, problems);
+        problems.addAll(differingSettings(nodes));
         foldFailoverLimit(clusters, problems);
         StateMismatch.fold(problems);
         problems.sort(Problem.WORST_FIRST);
@@ -152,5 +154,32 @@ public record Health(List<NodeHealth> nodes, List<ClusterReport> clusters, List<
                     new Problem(Subject.GROUP, limit)
                             .absorb(problems, each -> each.is(Condition.DEAD_MASTER) && held.contains(each.subject())));
         }
+    }
+
+    /** Only the leader runs hooks and sends notifications, so an election would turn such a setting on or off. */
+    private static List<Problem> differingSettings(List<NodeHealth> nodes) {
+        List<NodeHealth> responding = nodes.stream()
+                .filter(node -> node.status() instanceof MemberStatus.Node)
+                .toList();
+        List<String> facts = new ArrayList<>();
+        responding.stream()
+                .flatMap(node -> node.leaderSettings().stream())
+                .distinct()
+                .sorted()
+                .forEach(key -> {
+                    String without = responding.stream()
+                            .filter(node -> !node.leaderSettings().contains(key))
+                            .map(NodeHealth::id)
+                            .collect(Collectors.joining(", "));
+                    if (!without.isEmpty()) {
+                        facts.add(key + " is not set on " + without);
+                    }
+                });
+        ActiveCondition differs = ActiveCondition.of(
+                Condition.CONFIGURATION_DIFFERS,
+                "only the leader runs hooks and sends notifications",
+                Remedy.of(
+                        "Set the same hooks and notifications on every node, and restart the nodes that you change."));
+        return facts.isEmpty() ? List.of() : List.of(new Problem(Subject.GROUP, differs.withFacts(facts)));
     }
 }

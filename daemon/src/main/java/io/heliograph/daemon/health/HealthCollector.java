@@ -1,13 +1,13 @@
 package io.heliograph.daemon.health;
 
+import io.heliograph.command.Command;
 import io.heliograph.command.FormatLevel;
+import io.heliograph.command.KnownStore;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.Version;
 import io.heliograph.daemon.delivery.Delivery;
-import io.heliograph.daemon.delivery.DeliveryCheck;
 import io.heliograph.daemon.delivery.StoreStatus;
-import io.heliograph.daemon.group.Empty;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.group.QueriesProto;
 import io.heliograph.daemon.group.QueryFormat;
@@ -28,11 +28,12 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
-import java.util.OptionalLong;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -43,10 +44,10 @@ import java.util.stream.Stream;
  */
 public final class HealthCollector {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(2);
+    /** Between two calls of {@link #refresh}. */
+    public static final Duration PAUSE = Duration.ofSeconds(2);
 
-    /** A store may name the old master this long after a change, before that is reported. */
-    private static final Duration OLD_MASTER_GRACE = Duration.ofSeconds(5);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private static final int MAX_ALIASES = 10;
 
@@ -61,40 +62,179 @@ public final class HealthCollector {
             ReplicatedLog log,
             StateMachine machine,
             Delivery delivery,
-            DeliveryCheck deliveryCheck,
             BooleanSupplier caughtUp,
             Supplier<List<ActiveCondition>> conditions) {}
 
-    private record Response(MemberStatus.Node status, List<ActiveCondition> conditions) {}
+    private record Request(boolean omitsDigest) {}
 
-    private static final QueryFormat<Empty, Response> NODE_QUERY = new QueryFormat<>(
-            "node", QueriesProto.Empty.getDefaultInstance(), QueriesProto.NodeResponse.getDefaultInstance()) {};
+    private record Response(
+            MemberStatus.Node status,
+            List<ActiveCondition> conditions,
+            NodeHealth.Backlogs backlogs,
+            List<String> leaderSettings) {}
+
+    /** The result of one query to all members. */
+    private record Survey(long startedNanos, List<NodeHealth> nodes, NamedMasters masters) {}
+
+    private static final QueryFormat<Request, Response> NODE_QUERY = new QueryFormat<>(
+            "node", QueriesProto.NodeRequest.getDefaultInstance(), QueriesProto.NodeResponse.getDefaultInstance()) {};
 
     private final Sources node;
     private final LiveController controller;
-    private final GroupQuery<Empty, Response> query;
+    private final GroupQuery<Request, Response> query;
+
+    /** What this node had applied at each recent query, by the monotonic clock; guarded by this. */
+    private final NavigableMap<Long, Revision> appliedByNanos = new TreeMap<>();
+
+    private volatile Survey latest = new Survey(
+            System.nanoTime(), List.of(), new NamedMasters(List.of(), new NamedMasters.Cutoff(0, Revision.NONE)));
 
     public HealthCollector(Sources node, LiveController controller) {
         this.node = node;
         this.controller = controller;
-        this.query = GroupQuery.of(node.log(), NODE_QUERY, () -> new Response(ownStatus(), ownConditions()));
+        this.query = new GroupQuery<>(
+                node.log(), NODE_QUERY, request -> CompletableFuture.completedFuture(respond(request)));
     }
 
     /** Queries all members, and compares their states meanwhile. Never fails, and completes within two seconds. */
     public CompletableFuture<List<NodeHealth>> nodes() {
-        return query.broadcast(new Empty(), TIMEOUT)
-                .thenCombine(node.log().compareState(), (responses, compared) -> responses.entrySet().stream()
-                        .map(each -> each.getValue()
-                                .map(this::healthOf)
-                                .orElseGet(() -> unreachable(each.getKey().id())))
-                        .toList());
+        return survey(new Request(false), node.log().compareState()).thenApply(Survey::nodes);
     }
 
-    /** This node has responded to itself before the comparison ended, so its conditions are read again. */
+    /** Judges everything after a new query, as in {@link #nodes}. */
+    public CompletableFuture<Health> health() {
+        return survey(new Request(false), node.log().compareState()).thenApply(this::judge);
+    }
+
+    /** Queries all members for {@link #cached} and {@link #report}. Blocks for up to two seconds. */
+    public void refresh() {
+        survey(new Request(true), CompletableFuture.completedFuture(true)).join();
+    }
+
+    /** Judges everything by the members' last responses. It queries no node. */
+    public Health cached() {
+        return judge(latest);
+    }
+
+    /** Judges one cluster as {@link #cached} does. */
+    public ClusterReport report(RegisteredCluster cluster) {
+        return report(cluster, latest);
+    }
+
+    private ClusterReport report(RegisteredCluster cluster, Survey survey) {
+        return ClusterReport.of(
+                cluster, controller, survey.masters.of(cluster, node.machine().state()));
+    }
+
+    /** Leaves the clusters out until this node has caught up, because its state may be stale. */
+    private Health judge(Survey survey) {
+        return Health.of(
+                survey.nodes,
+                node.caughtUp().getAsBoolean()
+                        ? node.machine().state().clusters().all().stream()
+                                .map(cluster -> report(cluster, survey))
+                                .toList()
+                        : List.of());
+    }
+
+    private CompletableFuture<Survey> survey(Request request, CompletableFuture<?> comparison) {
+        long started = System.nanoTime();
+        NamedMasters.Cutoff cutoff = advanceCutoff();
+        // not on the thread of the Raft transport: it takes a while for thousands of clusters
+        return query.broadcast(request, TIMEOUT).thenCombineAsync(comparison, (responses, compared) -> {
+            List<NodeHealth> nodes = responses.entrySet().stream()
+                    .map(each -> each.getValue()
+                            .map(this::healthOf)
+                            .orElseGet(() -> unreachable(each.getKey().id())))
+                    .toList();
+            Survey survey = new Survey(started, nodes, new NamedMasters(nodes, cutoff));
+            keepIfNewer(survey);
+            return survey;
+        });
+    }
+
+    private synchronized void keepIfNewer(Survey survey) {
+        if (survey.startedNanos - latest.startedNanos > 0) {
+            latest = survey;
+        }
+    }
+
+    /** Notes what this node has applied now, and returns the cutoff for a query that begins now. */
+    private synchronized NamedMasters.Cutoff advanceCutoff() {
+        long now = System.nanoTime();
+        appliedByNanos.put(now, node.machine().state().lastRevision());
+        Map.Entry<Long, Revision> overdue = appliedByNanos.floorEntry(now - NamedMasters.GRACE.toNanos());
+        if (overdue != null) {
+            appliedByNanos.headMap(overdue.getKey()).clear();
+        }
+        return new NamedMasters.Cutoff(
+                System.currentTimeMillis() - NamedMasters.GRACE.toMillis(),
+                overdue == null ? Revision.NONE : overdue.getValue());
+    }
+
+    private Response respond(Request request) {
+        ReplicatedState state = node.machine().state();
+        // in this order: a master that was applied, and later was not unconfirmed, has been delivered
+        Revision applied = state.lastRevision();
+        NodeHealth.Backlogs backlogs = new NodeHealth.Backlogs(
+                applied, node.delivery().unconfirmed(state.clusters().all()));
+        return new Response(
+                ownStatus(request.omitsDigest ? "" : node.machine().digest()),
+                ownConditions(),
+                backlogs,
+                leaderSettings());
+    }
+
+    private List<String> leaderSettings() {
+        Configuration.Hooks hooks = node.configuration().hooks();
+        Configuration.Notifications notifications = node.configuration().notifications();
+        Map<String, Boolean> isSet = Map.of(
+                "hooks.pre-failover",
+                hooks.preFailover() != null,
+                "hooks.fence",
+                hooks.fence() != null,
+                "hooks.pre-promote",
+                hooks.prePromote() != null,
+                "hooks.post-promote",
+                hooks.postPromote() != null,
+                "hooks.pre-rebuild",
+                hooks.preRebuild() != null,
+                "hooks.rebuild",
+                hooks.rebuild() != null,
+                "notifications.command",
+                notifications.command() != null,
+                "notifications.url",
+                notifications.url() != null);
+        return isSet.entrySet().stream()
+                .filter(Map.Entry::getValue)
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
     private NodeHealth healthOf(Response response) {
-        boolean isOwn =
-                response.status().id().equals(node.configuration().node().id());
-        return new NodeHealth(response.status(), isOwn ? ownConditions() : response.conditions());
+        MemberStatus.Node status = response.status();
+        // a node without a quorum cannot record its stores
+        Command.RecordStores configured = new Command.RecordStores(
+                status.id(),
+                status.stores().stream()
+                        .filter(store -> !store.name().equals(Configuration.INTERNAL_STORE))
+                        .map(store -> new KnownStore(
+                                status.id(),
+                                status.dataCentre(),
+                                store.name(),
+                                store.type(),
+                                store.standbyFor(),
+                                Revision.NONE,
+                                false))
+                        .toList());
+        // this node has responded to itself before the comparison of the states ended
+        boolean isOwn = status.id().equals(node.configuration().node().id());
+        return new NodeHealth(
+                status,
+                isOwn ? ownConditions() : response.conditions(),
+                node.machine().state().stores().after(configured).of(status.id()),
+                response.backlogs(),
+                response.leaderSettings());
     }
 
     private List<ActiveCondition> ownConditions() {
@@ -103,24 +243,6 @@ public final class HealthCollector {
                                 node.configuration().node().id(), node.log().mismatchedMembers())
                                 .stream(),
                         node.conditions().get().stream())
-                .toList();
-    }
-
-    /** Empty until this node has caught up, because its state may be stale. */
-    public List<ClusterReport> clusters() {
-        ReplicatedState state = node.machine().state();
-        return node.caughtUp().getAsBoolean()
-                ? state.clusters().all().stream()
-                        .map(cluster -> ClusterReport.of(cluster, controller))
-                        .toList()
-                : List.of();
-    }
-
-    /** The problems of the clusters, of this node and of its stores. It queries no other node. */
-    public List<Problem> localProblems() {
-        return Stream.concat(
-                        clusters().stream().flatMap(cluster -> cluster.problems().stream()),
-                        new NodeHealth(ownStatus(), ownConditions()).problems().stream())
                 .toList();
     }
 
@@ -145,6 +267,10 @@ public final class HealthCollector {
     }
 
     public MemberStatus.Node ownStatus() {
+        return ownStatus(node.machine().digest());
+    }
+
+    private MemberStatus.Node ownStatus(String digest) {
         RaftStatus raft = node.log().status();
         MembershipStatus membership = node.log().membershipStatus();
         ReplicatedState state = node.machine().state();
@@ -172,7 +298,7 @@ public final class HealthCollector {
                 state.level(),
                 FormatLevel.SUPPORTED.highest(),
                 state.epoch(),
-                node.machine().digest(),
+                digest,
                 node.delivery().isOpen(),
                 node.log().members().stream().map(MemberStatus.Member::of).toList(),
                 node.delivery().status().stream().map(this::store).toList());
@@ -201,24 +327,21 @@ public final class HealthCollector {
                 status.drifted(),
                 status.sinceVerified().map(since -> since.toMillis() / 1000.0).orElse(null),
                 status.lastError(),
-                oldMasters(cluster -> node.delivery().held(status.name(), cluster.head())),
                 unpublished);
     }
 
     private NodeHealth unreachable(String id) {
-        OptionalLong index = node.deliveryCheck().lastIndexIfCutOff(id);
-        Revision held = index.isEmpty()
-                ? Revision.NONE
-                : Revision.of(node.machine().state().epoch(), index.getAsLong());
+        List<KnownStore> stores = node.machine().state().stores().of(id);
+        String dataCentre = stores.stream()
+                .filter(store -> !store.isMissing())
+                .map(KnownStore::dataCentre)
+                .findFirst()
+                .orElse(controller.dataCentreOf(id));
         return new NodeHealth(
-                new MemberStatus.Unreachable(id, false, controller.dataCentreOf(id), oldMasters(cluster -> held)),
+                new MemberStatus.Unreachable(id, false, dataCentre),
+                List.of(),
+                stores,
+                NodeHealth.Backlogs.UNKNOWN,
                 List.of());
-    }
-
-    private List<OldMaster> oldMasters(Function<RegisteredCluster, Revision> held) {
-        return OldMaster.find(node.machine().state(), held, System.currentTimeMillis() - OLD_MASTER_GRACE.toMillis())
-                .stream()
-                .limit(MAX_ALIASES)
-                .toList();
     }
 }

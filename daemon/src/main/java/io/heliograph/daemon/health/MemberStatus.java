@@ -15,6 +15,8 @@ public sealed interface MemberStatus {
 
     String id();
 
+    String dataCentre();
+
     List<Store> stores();
 
     /** The member's own report. */
@@ -46,8 +48,7 @@ public sealed interface MemberStatus {
 
     /** A member that has not responded. */
     @ResponseSchema("UnreachableNode")
-    record Unreachable(String id, boolean reachable, String dataCentre, List<OldMaster> oldMasters)
-            implements MemberStatus {
+    record Unreachable(String id, boolean reachable, String dataCentre) implements MemberStatus {
         @Override
         public List<Store> stores() {
             return List.of();
@@ -65,7 +66,7 @@ public sealed interface MemberStatus {
         }
     }
 
-    /** A {@link StoreStatus}, with the clusters whose master the store does not name. */
+    /** A {@link StoreStatus}, with the clusters that the store cannot publish. */
     record Store(
             String name,
             String type,
@@ -78,7 +79,6 @@ public sealed interface MemberStatus {
             int drifted,
             @Nullable Double verifiedSecondsAgo,
             String lastError,
-            List<OldMaster> oldMasters,
             List<Unpublished> unpublished) {}
 
     /** A cluster that a kind of store cannot publish. */

@@ -1,14 +1,18 @@
 package io.heliograph.daemon.health;
 
+import io.heliograph.command.KnownStore;
 import io.heliograph.command.Remedy;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.condition.Condition.Severity;
 import io.heliograph.daemon.condition.Impact;
 import io.heliograph.daemon.delivery.StoreStatus;
+import io.heliograph.daemon.delivery.UnconfirmedMaster;
+import io.heliograph.kv.Revision;
 import io.heliograph.raft.MembershipStatus;
 import io.heliograph.raft.RaftRole;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -17,14 +21,35 @@ import java.util.stream.Stream;
  *
  * @param ownConditions what the node has found in its state, its files, its name resolution, its notifications and its
  *     probes
+ * @param externalStores those that it has, and those that the log remembers
+ * @param leaderSettings the keys of the hooks and notifications that it has set; empty if it does not respond
  */
-public record NodeHealth(MemberStatus status, List<ActiveCondition> ownConditions) {
+public record NodeHealth(
+        MemberStatus status,
+        List<ActiveCondition> ownConditions,
+        List<KnownStore> externalStores,
+        Backlogs backlogs,
+        List<String> leaderSettings) {
 
-    /** A store that lags by more is critical, because it may serve an old master. */
+    /**
+     * The masters that a node's stores have not confirmed.
+     *
+     * @param applied the stores hold all other masters up to this revision
+     */
+    public record Backlogs(Revision applied, Map<String, List<UnconfirmedMaster>> byStore) {
+        static final Backlogs UNKNOWN = new Backlogs(Revision.NONE, Map.of());
+
+        /** Whether the store is working through a mass change. */
+        boolean isProgressing(String store) {
+            return byStore.getOrDefault(store, List.of()).stream()
+                    .anyMatch(each -> each.progress() == UnconfirmedMaster.Progress.QUEUED);
+        }
+    }
+
+    /** A store that is stalled for longer is critical, because it may serve an old IP address of a master. */
     private static final int OUTDATED_SECONDS = 30;
 
     private static final int BEHIND_SECONDS = 10;
-    private static final int MAX_OLD_MASTERS = 3;
 
     private static final Remedy REPAIR_STORE =
             Remedy.of("Repair the store, or the node's access to it. The node then catches up by itself.");
@@ -36,6 +61,10 @@ public record NodeHealth(MemberStatus status, List<ActiveCondition> ownCondition
 
     public String id() {
         return status.id();
+    }
+
+    String dataCentre() {
+        return status.dataCentre();
     }
 
     boolean isLeader() {
@@ -66,7 +95,25 @@ public record NodeHealth(MemberStatus status, List<ActiveCondition> ownCondition
                                 conditionsOf(store),
                                 store.unpublished().stream().map(NodeHealth::unpublished))
                         .map(each -> problemOf(store, each)));
-        return Stream.concat(ofNode, ofStores).toList();
+        Stream<Problem> missing =
+                externalStores.stream().filter(KnownStore::isMissing).map(NodeHealth::missing);
+        return Stream.of(ofNode, ofStores, missing).flatMap(each -> each).toList();
+    }
+
+    private static Problem missing(KnownStore store) {
+        Remedy remedy = Remedy.of(
+                        "Put the store back into the configuration of " + store.node() + ", and reload that node.")
+                .or(Remedy.ofLastResort(
+                        "If nothing reads this store any more, retire it.",
+                        "heliograph member retire-store " + store.node() + " " + store.name(),
+                        "Heliograph then no longer reports the old masters in it."));
+        return new Problem(
+                Subject.store(store.node(), store.name()),
+                ActiveCondition.of(
+                        Condition.STORE_MISSING,
+                        "the node " + store.node() + " no longer writes to its " + store.type() + " store '"
+                                + store.name() + "'",
+                        remedy));
     }
 
     private Problem problemOf(MemberStatus.Store store, ActiveCondition condition) {
@@ -74,11 +121,10 @@ public record NodeHealth(MemberStatus status, List<ActiveCondition> ownCondition
     }
 
     private Optional<ActiveCondition> outage() {
-        if (status instanceof MemberStatus.Unreachable silent) {
+        if (status instanceof MemberStatus.Unreachable) {
             Remedy remedy = Remedy.of("Check the machine of " + id() + ", its service heliograph, and the network.");
-            return Optional.of(withOldMasters(
-                    ActiveCondition.of(Condition.NODE_DOWN, "the node " + id() + " does not respond", remedy),
-                    silent.oldMasters()));
+            return Optional.of(
+                    ActiveCondition.of(Condition.NODE_DOWN, "the node " + id() + " does not respond", remedy));
         }
         MemberStatus.Node node = (MemberStatus.Node) status;
         if (node.standing() == MembershipStatus.State.MEMBER
@@ -129,12 +175,13 @@ public record NodeHealth(MemberStatus status, List<ActiveCondition> ownCondition
         return symptomOf(store)
                 .map(symptom -> ActiveCondition.of(kind, symptom, REPAIR_STORE)
                         .withFact(store.lastError().isEmpty() ? "" : "its last error is: " + store.lastError()))
-                .map(found -> store.lagSeconds() > OUTDATED_SECONDS ? found.withImpact(Impact.WRONG_MASTER) : found)
-                .map(found -> withOldMasters(found, store.oldMasters()));
+                .map(found -> store.lagSeconds() > OUTDATED_SECONDS && !backlogs.isProgressing(store.name())
+                        ? found.withImpact(Impact.WRONG_MASTER)
+                        : found);
     }
 
     private static Optional<String> symptomOf(MemberStatus.Store store) {
-        if (store.lagSeconds() > BEHIND_SECONDS || !store.oldMasters().isEmpty()) {
+        if (store.lagSeconds() > BEHIND_SECONDS) {
             return Optional.of("a change has waited for " + (long) store.lagSeconds() + " s");
         } else if (store.state() == StoreStatus.State.DOWN) {
             return Optional.of("its node cannot write to it");
@@ -144,19 +191,6 @@ public record NodeHealth(MemberStatus status, List<ActiveCondition> ownCondition
         return store.lastError().isEmpty()
                 ? Optional.empty()
                 : Optional.of("it accepts the keys, but reports an error");
-    }
-
-    private static ActiveCondition withOldMasters(ActiveCondition condition, List<OldMaster> all) {
-        return all.isEmpty()
-                ? condition
-                : condition
-                        .withImpact(Impact.WRONG_MASTER)
-                        .withFacts(all.stream()
-                                .limit(MAX_OLD_MASTERS)
-                                .map(old -> "it was last seen to name " + old.named() + " for " + old.cluster()
-                                        + ", whose master is " + old.master())
-                                .toList())
-                        .withFact(all.size() > MAX_OLD_MASTERS ? "it names old masters of other clusters, too" : "");
     }
 
     private static ActiveCondition unpublished(MemberStatus.Unpublished cluster) {

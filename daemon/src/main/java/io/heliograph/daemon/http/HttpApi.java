@@ -80,16 +80,15 @@ public final class HttpApi {
                         node.log(),
                         node.machine(),
                         node.delivery(),
-                        node.deliveryCheck(),
                         node.caughtUp(),
                         node.warnings()),
                 controller);
-        metrics.watchProblems(health::localProblems);
+        metrics.watchHealth(health::cached);
         WriteHandler writes = new WriteHandler(node, server.threads());
-        MembersApi members = new MembersApi(node, writes);
+        MembersApi members = new MembersApi(node, service, writes);
         EventsApi events = new EventsApi(node, health);
 
-        ClusterJson json = new ClusterJson(node, controller);
+        ClusterJson json = new ClusterJson(node, controller, health);
         DryRuns dryRuns = new DryRuns(node, controller);
         ClusterSetup setup = new ClusterSetup(node.id(), node::state, controller, service);
         Declarations declarations = new Declarations(node.id(), node::state, controller, service, setup);
@@ -112,10 +111,10 @@ public final class HttpApi {
         new SettingsApi(node, setup, service, writes, json).addTo(router);
         new UnsafeApi(node, setup, service, writes, json).addTo(router);
         new DeclarationsApi(node, writes, declarations).addTo(router);
-        new TopologyApi(node, controller, service, writes).addTo(router);
+        new TopologyApi(node, controller, health, service, writes).addTo(router);
         new DoctorApi(node, controller, declarations).addTo(router);
         new ReparentApi(node, service, writes, json).addTo(router);
-        new AbortApi(node, controller, service, writes, dryRuns).addTo(router);
+        new AbortApi(node, controller, health, service, writes, dryRuns).addTo(router);
         new RejoinApi(node, controller, service, writes).addTo(router);
         new RebuildApi(node, controller, service, writes).addTo(router);
         new NotifyApi(node.configuration().notifications()).addTo(router);

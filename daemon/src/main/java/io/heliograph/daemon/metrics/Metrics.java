@@ -6,6 +6,9 @@ import io.heliograph.daemon.delivery.DeliveryMetrics;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.health.ClusterReport;
+import io.heliograph.daemon.health.Health;
+import io.heliograph.daemon.health.NamedMaster;
 import io.heliograph.daemon.health.Problem;
 import io.heliograph.daemon.health.Subject;
 import io.heliograph.daemon.text.SafeText;
@@ -30,18 +33,18 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.Stream;
 
 /**
  * Metrics of this node. {@code docs/reference/metrics.md} describes each one.
@@ -81,8 +84,11 @@ public final class Metrics implements DeliveryMetrics {
     private final MultiGauge clusterConditions = MultiGauge.builder("heliograph.cluster.condition")
             .description("1 for each condition of a cluster")
             .register(registry);
-    private final MultiGauge nodeConditions = MultiGauge.builder("heliograph.node.condition")
-            .description("1 for each condition of this node, or of one of its stores")
+    private final MultiGauge problems = MultiGauge.builder("heliograph.problem")
+            .description("1 for each problem that heliograph status shows on this node")
+            .register(registry);
+    private final MultiGauge namedMasters = MultiGauge.builder("heliograph.named.master")
+            .description("The master that a data centre names; 1 if it is an old master, otherwise 0")
             .register(registry);
     private final MultiGauge readiness = MultiGauge.builder("heliograph.failover.ready")
             .description("1 if the cluster would fail over now, 0 if that is blocked")
@@ -94,7 +100,7 @@ public final class Metrics implements DeliveryMetrics {
             .description("Replication lag of each monitored replica; NaN if unknown")
             .register(registry);
     private volatile Supplier<Map<String, Map<HostPort, Integer>>> lags = Map::of;
-    private Supplier<List<Problem>> problems = List::of;
+    private Supplier<Health> health = () -> Health.of(List.of(), List.of());
     private Supplier<Map<String, ClusterStatus>> topology = Map::of;
     private Predicate<String> isAutomatic = alias -> false;
     private final Map<MultiGauge, ToDoubleFunction<StoreStatus>> storeGauges = new LinkedHashMap<>();
@@ -208,9 +214,9 @@ public final class Metrics implements DeliveryMetrics {
                 .register(registry);
     }
 
-    /** Adds the conditions of the clusters, of this node and of its stores. */
-    public synchronized void watchProblems(Supplier<List<Problem>> source) {
-        problems = source;
+    /** Adds the problems of the group, and the master that each data centre names. The source must query no node. */
+    public synchronized void watchHealth(Supplier<Health> source) {
+        health = source;
     }
 
     /**
@@ -314,25 +320,56 @@ public final class Metrics implements DeliveryMetrics {
         outage.register(newest.values(), true);
     }
 
-    private void updateConditions() {
-        Set<Tags> ofClusters = new HashSet<>();
-        Set<Tags> ofNode = new HashSet<>();
-        problems.get().stream().flatMap(Problem::flatten).forEach(each -> {
-            Tags tags = Tags.of(
-                    "condition",
-                    each.condition().kind().text(),
-                    "severity",
-                    each.severity().text());
-            if (each.subject().type() == Subject.Type.CLUSTER) {
-                ofClusters.add(tags.and("cluster", each.subject().name()));
-            } else {
-                ofNode.add(tags.and("store", each.subject().store()));
-            }
-        });
+    private void updateProblems(Health now) {
+        problems.register(
+                rowsOf(now.problems().stream().map(problem -> tagsOf(problem)
+                        .and(
+                                "node",
+                                nameOf(problem, Subject.Type.NODE),
+                                "store",
+                                problem.subject().store()))),
+                true);
         clusterConditions.register(
-                ofClusters.stream().map(tags -> MultiGauge.Row.of(tags, 1)).toList(), true);
-        nodeConditions.register(
-                ofNode.stream().map(tags -> MultiGauge.Row.of(tags, 1)).toList(), true);
+                rowsOf(now.problems().stream()
+                        .flatMap(Problem::flatten)
+                        .filter(problem -> problem.subject().type() == Subject.Type.CLUSTER)
+                        .map(Metrics::tagsOf)),
+                true);
+    }
+
+    private static Tags tagsOf(Problem problem) {
+        return Tags.of(
+                "condition",
+                problem.condition().kind().text(),
+                "severity",
+                problem.severity().text(),
+                "cluster",
+                nameOf(problem, Subject.Type.CLUSTER));
+    }
+
+    /** Empty for a subject of another type. Prometheus treats an empty label as absent. */
+    private static String nameOf(Problem problem, Subject.Type type) {
+        return problem.subject().type() == type ? problem.subject().name() : "";
+    }
+
+    private static List<MultiGauge.Row<?>> rowsOf(Stream<Tags> series) {
+        return series.distinct()
+                .<MultiGauge.Row<?>>map(tags -> MultiGauge.Row.of(tags, 1))
+                .toList();
+    }
+
+    private void updateNamedMasters(Health now) {
+        List<MultiGauge.Row<?>> rows = new ArrayList<>();
+        for (ClusterReport cluster : now.clusters()) {
+            for (NamedMaster named : cluster.named()) {
+                String master =
+                        Objects.toString(named.master(), named.state() == NamedMaster.State.NONE ? "none" : "unknown");
+                rows.add(MultiGauge.Row.of(
+                        Tags.of("cluster", cluster.alias(), "data_centre", named.dataCentre(), "master", master),
+                        named.state() == NamedMaster.State.OLD ? 1 : 0));
+            }
+        }
+        namedMasters.register(rows, true);
     }
 
     private void updateReadiness() {
@@ -420,7 +457,9 @@ public final class Metrics implements DeliveryMetrics {
      */
     public synchronized String scrape() {
         updateStores();
-        updateConditions();
+        Health now = health.get();
+        updateProblems(now);
+        updateNamedMasters(now);
         updateReadiness();
         updateLags();
         updateMasterChanges();
@@ -434,10 +473,13 @@ public final class Metrics implements DeliveryMetrics {
         List<Meter> meters = registry.getMeters();
         List<String> storeNames = stores.get().stream().map(StoreStatus::name).toList();
         for (Meter meter : meters) {
+            if (meter.getId().getTag("condition") != null) {
+                continue; // each scrape replaces the problems, which include those of missing stores
+            }
             String cluster = meter.getId().getTag("cluster");
             String store = meter.getId().getTag("store");
-            // a condition of the node itself has an empty store
-            boolean isOfRemovedStore = store != null && !store.isEmpty() && !storeNames.contains(store);
+
+            boolean isOfRemovedStore = store != null && !storeNames.contains(store);
             if ((cluster != null && !isRegistered.test(cluster)) || isOfRemovedStore) {
                 registry.remove(meter);
             }

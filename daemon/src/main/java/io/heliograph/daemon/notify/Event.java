@@ -92,6 +92,8 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
         List<Problem> others = problems.stream()
                 .flatMap(Problem::flatten)
                 .skip(1)
+                // the facts of a stale data centre name its clusters already
+                .filter(each -> each.condition().kind() != Condition.OLD_MASTER)
                 .filter(each -> !each.condition().since().isAfter(settled))
                 .limit(MAX_OTHERS)
                 .toList();
@@ -100,10 +102,12 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
         others.forEach(each -> describe(
                 each.condition(),
                 array.addObject().put("subject", each.subject().toString())));
-        // the id changes when a condition of the subject begins, ends or gets worse, but not with its details
+        // the id changes when a condition of the subject begins, ends or gets worse, but not with its details,
+        // such as the cause of an old master
         String id = condition.kind().text() + "@" + condition.server() + " " + condition.impact()
                 + others.stream()
-                        .filter(each -> each.subject().equals(subject))
+                        .filter(each -> each.subject().equals(subject)
+                                && (condition.kind() != Condition.OLD_MASTER || problems.contains(each)))
                         .map(each -> " " + each.condition().kind().text() + "@"
                                 + each.condition().server())
                         .distinct()

@@ -8,6 +8,7 @@ import io.heliograph.daemon.group.Empty;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.group.QueriesProto;
 import io.heliograph.daemon.group.QueryFormat;
+import io.heliograph.daemon.health.Health;
 import io.heliograph.daemon.health.Problem;
 import io.heliograph.daemon.health.Subject;
 import io.heliograph.daemon.masters.WriteService;
@@ -133,15 +134,15 @@ public final class Notifier implements AutoCloseable {
      *
      * @return the pause before the next call
      */
-    public Duration round(Problems problems, WriteService writes) {
+    public Duration round(Supplier<Health> health, WriteService writes) {
         if (!log.status().isLeader()) {
-            follow(problems);
+            follow(health);
             return PAUSE;
         }
         Instant now = clock.instant();
         List<MasterChange> history = state.get().history().all();
         updateChanges(history, now);
-        updateConditions(problems.current(), now);
+        updateConditions(Problems.of(health.get()), now);
         List<Event> events = conditions(MIN_CONDITION_DURATION, now);
         events.addAll(changes.values());
         events.sort(Comparator.comparing(Event::priority));
@@ -157,7 +158,7 @@ public final class Notifier implements AutoCloseable {
         return PAUSE;
     }
 
-    private void follow(Problems problems) {
+    private void follow(Supplier<Health> health) {
         outboxes.forEach(Outbox::stop);
         warnings = List.of();
         changes.clear();
@@ -165,11 +166,14 @@ public final class Notifier implements AutoCloseable {
         log.status().leader().ifPresent(this::copyProgress);
         for (Outbox outbox : outboxes) {
             Progress known = progress.get(outbox.receiver.name());
+            if (known == null && !log.status().hasQuorum()) {
+                continue; // this node's view is incomplete, so the previous one is kept
+            }
             outbox.accepted.clear();
             outbox.reported.clear();
             if (known == null) {
                 // a leader may have sent these, so their end must be sent
-                problems.current()
+                Problems.of(health.get())
                         .bySubject()
                         .keySet()
                         .forEach(subject -> outbox.reported.put(subject, Outbox.UNKNOWN));
@@ -213,7 +217,7 @@ public final class Notifier implements AutoCloseable {
         outboxes.forEach(outbox -> outbox.accepted.retainAll(changes.keySet()));
     }
 
-    private void updateConditions(Problems.Current problems, Instant now) {
+    private void updateConditions(Problems problems, Instant now) {
         Map<Subject, List<Problem>> current = new HashMap<>(problems.bySubject());
         outboxes.stream()
                 .flatMap(outbox -> outbox.reported.keySet().stream())

@@ -33,6 +33,7 @@ class DeliveryCheckTest {
 
     private static void put(TestNode node, String name, FakeStore store, String standbyFor) {
         node.delivery.put(name, "fake", store, KeyLayout.CLASSIC, DriftSettings.DEFAULT, Duration.ZERO, standbyFor);
+        node.recorder.recordChanges();
     }
 
     private void expect(String... starts) {
@@ -59,24 +60,13 @@ class DeliveryCheckTest {
     }
 
     @Test
-    void when_a_node_is_down_then_it_misses_later_entries_until_a_standby_writes_its_store() {
+    void when_a_store_is_missing_from_its_node_then_it_needs_a_standby() {
         put(trio.dc3, "consul", new FakeStore(), null);
-        expect();
-        long before = trio.dc1.log.status().lastApplied();
-        trio.dc3.log.close();
-        trio.setMaster("orders", "db2:3306");
-
-        expect("the node dc3 does not respond");
-        assertThat(trio.dc1.deliveryCheck.lastIndexIfCutOff("dc3")).hasValue(before);
-
-        trio.dc2.deliveryCheck.problems();
-        assertThat(trio.dc2.deliveryCheck.lastIndexIfCutOff("dc3"))
-                .as("on a node that has never seen it")
-                .hasValue(before);
+        trio.dc3.delivery.remove("consul");
+        expect("the store dc3/consul is missing from its node's configuration");
 
         put(trio.dc2, "other", new FakeStore(), "dc3/consul");
         expect();
-        assertThat(trio.dc1.deliveryCheck.lastIndexIfCutOff("dc3")).isEmpty();
     }
 
     @Test

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class HealthTest {
 
     private static final Readiness READY = new Readiness.Ready(DB2, "", List.of(DB2), 0L, List.of());
-    private static final OldMaster OLD = new OldMaster("orders", DB3, DB1);
+
     private static final ActiveCondition DEAD_DB3 = condition(Condition.DEAD_REPLICA, DB3);
     private static final ActiveCondition BLOCKED_BY_DB3 =
             condition(Condition.FAILOVER_UNAVAILABLE, null).withCause(DB3);
@@ -46,7 +46,8 @@ class HealthTest {
     }
 
     private void addUnmonitored(String ipv4, boolean isWithdrawn) {
-        clusters.add(new ClusterReport("users", new Master(DB1, ipv4, ""), Map.of(), isWithdrawn, false, null));
+        clusters.add(new ClusterReport(
+                "users", new Master(DB1, ipv4, ""), Map.of(), isWithdrawn, false, null, List.of(), null));
     }
 
     private static Readiness blockedBy(Blocker.Kind kind) {
@@ -125,19 +126,7 @@ class HealthTest {
                         "dc2",
                         true,
                         new MemberStatus.Store(
-                                "standby",
-                                "consul",
-                                "dc3/consul",
-                                State.DOWN,
-                                1,
-                                1,
-                                0,
-                                0,
-                                0,
-                                null,
-                                "",
-                                List.of(),
-                                List.of())));
+                                "standby", "consul", "dc3/consul", State.DOWN, 1, 1, 0, 0, 0, null, "", List.of())));
         nodes.set(2, silent("dc3"));
 
         expect(
@@ -146,12 +135,14 @@ class HealthTest {
 
     @Test
     void when_a_lost_data_centre_names_an_old_master_then_it_is_critical_and_hides_no_dead_master() {
-        add("orders", READY, DEAD_DB3, condition(Condition.DEAD_MASTER, null).withCause(DB3));
-        nodes.set(2, silent("dc3", OLD));
+        List<ActiveCondition> conditions =
+                List.of(DEAD_DB3, condition(Condition.DEAD_MASTER, null).withCause(DB3));
+        clusters.add(Reports.cluster("orders", new ClusterStatus(conditions, null, READY), Reports.oldMasterIn("dc3")));
+        nodes.set(2, silent("dc3"));
 
         expect(
                 "CRITICAL orders dead-master",
-                "CRITICAL dc3 data-centre-unreachable, dc3 node-down, orders dead-replica");
+                "CRITICAL dc3 old-master, dc3 data-centre-unreachable, dc3 node-down, orders dead-replica, orders old-master");
     }
 
     @Test
@@ -208,24 +199,23 @@ class HealthTest {
     }
 
     @Test
-    void when_a_store_names_an_old_master_or_has_lost_a_cluster_then_that_is_critical_at_once() {
+    void when_a_store_has_lost_a_cluster_then_that_is_critical_at_once() {
         List<MemberStatus.Unpublished> lost = List.of(new MemberStatus.Unpublished("users", "why", true));
         nodes.set(
                 1,
                 node(
                         "dc2",
                         true,
-                        new MemberStatus.Store(
-                                "k", "kubernetes", null, State.DOWN, 1, 1, 1, 6, 0, null, "", List.of(OLD), lost)));
+                        new MemberStatus.Store("k", "kubernetes", null, State.DOWN, 1, 1, 1, 6, 0, null, "", lost)));
 
-        expect("CRITICAL dc2/k store-down", "CRITICAL dc2/k store-behind");
+        expect("CRITICAL dc2/k store-behind", "WARNING dc2/k store-down");
     }
 
     @Test
     void when_a_fenced_store_is_newer_than_a_restored_snapshot_then_adopting_it_is_not_advised() {
         nodes.set(
                 1,
-                new NodeHealth(
+                Reports.of(
                         node("dc2", true, store(State.FENCED, 0, "", 0)).status(),
                         List.of(condition(Condition.STORE_CONFLICT, null))));
 
@@ -247,7 +237,7 @@ class HealthTest {
 
     @Test
     void when_nodes_report_different_states_then_the_group_has_one_critical_problem_that_names_each_pair_once() {
-        nodes.replaceAll(node -> new NodeHealth(
+        nodes.replaceAll(node -> Reports.of(
                 node.status(),
                 StateMismatch.of(node.id(), node.id().equals("dc2") ? List.of("dc1", "dc3") : List.of("dc2")).stream()
                         .toList()));
@@ -256,5 +246,28 @@ class HealthTest {
         assertThat(Health.of(nodes, clusters).problems().get(0).condition().facts())
                 .satisfiesExactly(fact -> assertThat(fact).startsWith("dc1 and dc2 "), fact -> assertThat(fact)
                         .startsWith("dc2 and dc3 "));
+    }
+
+    @Test
+    void when_only_some_responding_nodes_have_a_hook_then_the_group_has_a_warning() {
+        nodes.set(2, silent("dc3"));
+        setFenceHook(0);
+        expect("WARNING dc3 node-down", "WARNING The group configuration-differs");
+        assertThat(Health.of(nodes, clusters).problems().get(1).condition().facts())
+                .contains("hooks.fence is not set on dc2");
+
+        setFenceHook(1);
+        expect("WARNING dc3 node-down");
+    }
+
+    private void setFenceHook(int index) {
+        nodes.set(
+                index,
+                new NodeHealth(
+                        nodes.get(index).status(),
+                        List.of(),
+                        List.of(),
+                        NodeHealth.Backlogs.UNKNOWN,
+                        List.of("hooks.fence")));
     }
 }

@@ -32,25 +32,27 @@ public final class Reports {
     }
 
     /** Each server {@code dbN} is in the data centre {@code dcN}. */
-    public static ClusterReport cluster(String alias, ClusterStatus status) {
+    public static ClusterReport cluster(String alias, ClusterStatus status, NamedMaster... named) {
         return new ClusterReport(
                 alias,
                 new Master(DB1, "10.0.0.1", ""),
                 Map.of(DB1, "dc1", DB2, "dc2", DB3, "dc3"),
                 false,
                 status.readiness() != null,
-                status);
+                status,
+                List.of(named),
+                null);
     }
 
     public static MemberStatus.Store store(StoreStatus.State state, int lagSeconds, String error, int drifted) {
         return new MemberStatus.Store(
-                "consul", "consul", null, state, 1, 1, 0, lagSeconds, drifted, null, error, List.of(), List.of());
+                "consul", "consul", null, state, 1, 1, 0, lagSeconds, drifted, null, error, List.of());
     }
 
     /** The node {@code dc1} leads. */
     public static NodeHealth node(String id, boolean isDelivering, MemberStatus.Store... stores) {
         RaftRole role = id.equals("dc1") ? RaftRole.LEADER : RaftRole.FOLLOWER;
-        return new NodeHealth(
+        return of(
                 new MemberStatus.Node(
                         id,
                         true,
@@ -77,7 +79,23 @@ public final class Reports {
                 List.of());
     }
 
-    public static NodeHealth silent(String id, OldMaster... oldMasters) {
-        return new NodeHealth(new MemberStatus.Unreachable(id, false, id, List.of(oldMasters)), List.of());
+    public static NodeHealth silent(String id) {
+        return of(new MemberStatus.Unreachable(id, false, id), List.of());
+    }
+
+    static NodeHealth of(MemberStatus status, List<ActiveCondition> conditions) {
+        return new NodeHealth(status, conditions, List.of(), NodeHealth.Backlogs.UNKNOWN, List.of());
+    }
+
+    /** The Consul of this data centre was last known to name db3. */
+    public static NamedMaster oldMasterIn(String dataCentre) {
+        return new NamedMaster(
+                dataCentre,
+                dataCentre,
+                "consul",
+                NamedMaster.State.OLD,
+                DB3,
+                NamedMaster.Evidence.LAST_KNOWN,
+                Instant.ofEpochSecond(1));
     }
 }

@@ -130,7 +130,6 @@ class FollowerTest {
         assertThat(nodes.at("/0/reachable").asBoolean()).isTrue();
         assertThat(nodes.at("/1/role").asText()).isEqualTo("follower");
         assertThat(nodes.at("/1/reachable").asBoolean()).isTrue();
-        assertThat(nodes.at("/2").toString())
-                .isEqualTo("{\"id\":\"dc3\",\"reachable\":false,\"dataCentre\":\"dc3\",\"oldMasters\":[]}");
+        assertThat(nodes.at("/2").toString()).isEqualTo("{\"id\":\"dc3\",\"reachable\":false,\"dataCentre\":\"dc3\"}");
     }
 }

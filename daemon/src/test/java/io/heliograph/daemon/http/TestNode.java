@@ -22,6 +22,7 @@ import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.DeliveryCheck;
 import io.heliograph.daemon.delivery.DriftSettings;
 import io.heliograph.daemon.delivery.StoreEpochs;
+import io.heliograph.daemon.delivery.StoreRecorder;
 import io.heliograph.daemon.fakes.FakeClock;
 import io.heliograph.daemon.fakes.FakeLog;
 import io.heliograph.daemon.fakes.FakeStore;
@@ -29,6 +30,7 @@ import io.heliograph.daemon.fakes.StateMachineFixture;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
+import io.heliograph.daemon.health.HealthCollector;
 import io.heliograph.daemon.http.server.ApiServer;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -67,6 +69,8 @@ public final class TestNode implements AutoCloseable {
     public final FakeLog log;
     public final Delivery delivery;
     public final DeliveryCheck deliveryCheck;
+    public final StoreRecorder recorder;
+    public final HealthCollector health;
     public volatile boolean caughtUp = true;
     public volatile Reload reload = () -> new Reload.Done(List.of(), List.of());
     public final WriteService masters;
@@ -129,9 +133,9 @@ public final class TestNode implements AutoCloseable {
                 .map(each -> new GroupMember(
                         each.getKey(), each.getValue().raft(), each.getValue().http(), true))
                 .toList());
-        deliveryCheck = new DeliveryCheck(log, delivery, "internal");
-        LocalNode node =
-                new LocalNode(configuration, log, state.machine(), delivery, deliveryCheck, () -> caughtUp, List::of);
+        recorder = new StoreRecorder(log, state.machine()::state, delivery, id, "internal");
+        deliveryCheck = new DeliveryCheck(log, state.machine()::state, delivery, recorder);
+        LocalNode node = new LocalNode(configuration, log, state.machine(), delivery, () -> caughtUp, List::of);
         StoreEpochs epochs = new StoreEpochs(log, delivery, "mysql/master");
         masters = new WriteService(
                 log,
@@ -170,7 +174,7 @@ public final class TestNode implements AutoCloseable {
                 new NamedServers(state.machine()::state),
                 cluster -> List.of(),
                 deliveryCheck::problems);
-        HttpApi.serve(
+        health = HttpApi.serve(
                 server, node, epochs, masters, metrics, () -> reload.run(), () -> configuration, controller, tokens);
         delivery.start();
     }

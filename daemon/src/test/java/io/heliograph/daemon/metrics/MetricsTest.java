@@ -9,6 +9,7 @@ import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.health.Health;
 import io.heliograph.daemon.health.Problem;
 import io.heliograph.daemon.health.Reports;
 import io.heliograph.daemon.health.Subject;
@@ -70,9 +71,12 @@ class MetricsTest {
     @Test
     void when_clusters_are_assessed_then_each_has_its_readiness_and_only_a_problem_is_a_condition() {
         assertThat(scrape().lines()
-                        .filter(line -> line.matches("heliograph_(failover_ready|cluster_condition|node_condition).*")))
+                        .filter(line ->
+                                line.matches("heliograph_(failover_ready|cluster_condition|problem|named_master).*")))
                 .containsExactlyInAnyOrder(
-                        "heliograph_node_condition{condition=\"store-down\",severity=\"warning\",store=\"consul\"} 1.0",
+                        "heliograph_problem{cluster=\"\",condition=\"store-down\",node=\"dc1\",severity=\"warning\",store=\"consul\"} 1.0",
+                        "heliograph_problem{cluster=\"orders\",condition=\"dead-master\",node=\"\",severity=\"critical\",store=\"\"} 1.0",
+                        "heliograph_named_master{cluster=\"orders\",data_centre=\"dc3\",master=\"db3:3306\"} 1.0",
                         "heliograph_failover_ready{auto=\"true\",cluster=\"orders\"} 0.0",
                         "heliograph_failover_ready{auto=\"false\",cluster=\"users\"} 1.0",
                         "heliograph_cluster_condition{cluster=\"orders\",condition=\"dead-master\",severity=\"critical\"} 1.0");
@@ -117,9 +121,12 @@ class MetricsTest {
                 "orders"::equals);
         metrics.watchRaft(() -> new RaftStatus("dc1", RaftRole.LEADER, 7, "dc1", true, Duration.ZERO, 12, 11, 10));
         metrics.watchWaits(() -> 3);
-        metrics.watchProblems(() -> List.of(
-                new Problem(Subject.cluster("orders"), Reports.condition(Condition.DEAD_MASTER, null)),
-                new Problem(Subject.store("dc1", "consul"), Reports.condition(Condition.STORE_DOWN, null))));
+        metrics.watchHealth(() -> new Health(
+                List.of(),
+                List.of(Reports.cluster("orders", ClusterStatus.INITIAL, Reports.oldMasterIn("dc3"))),
+                List.of(
+                        new Problem(Subject.cluster("orders"), Reports.condition(Condition.DEAD_MASTER, null)),
+                        new Problem(Subject.store("dc1", "consul"), Reports.condition(Condition.STORE_DOWN, null)))));
         metrics.watchHistory(
                 () -> List.of(
                         failover(9_000),

@@ -11,6 +11,7 @@ import io.heliograph.daemon.fakes.FakeClock;
 import io.heliograph.daemon.fakes.FakeLog;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.health.ClusterReport;
+import io.heliograph.daemon.health.Health;
 import io.heliograph.daemon.health.MemberStatus;
 import io.heliograph.daemon.health.NodeHealth;
 import io.heliograph.daemon.health.Problem;
@@ -32,6 +33,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -76,7 +78,7 @@ class NotifierTest {
     private final List<ObjectNode> events = new ArrayList<>();
     private Map<String, ClusterStatus> conditions = Map.of();
     private NodeHealth peer = Reports.node("dc3", true);
-    private Problems problems;
+
     private boolean isDown;
     private TestNode node;
     private Notifier notifier;
@@ -85,7 +87,7 @@ class NotifierTest {
     void start() throws Exception {
         node = TestNode.alone();
         node.log.becomeLeader();
-        problems = new Problems(node.log, () -> List.of(Reports.node("dc1", true), peer), this::clusters);
+
         notifier = notifier();
     }
 
@@ -142,8 +144,9 @@ class NotifierTest {
     private void rounds(int seconds) {
         Instant end = clock.instant().plusSeconds(seconds);
         while (clock.instant().isBefore(end)) {
-            problems.refresh();
-            clock.advance(notifier.round(problems, node.masters));
+
+            clock.advance(notifier.round(
+                    () -> Health.of(List.of(Reports.node("dc1", true), peer), clusters()), node.masters));
         }
     }
 
@@ -500,7 +503,7 @@ class NotifierTest {
             FakeLog.connect(node.log, next.log);
             next.log.becomeFollower(node.log.status().self());
             Notifier follower = notifier(next, recording("url", false, received));
-            Problems itsProblems = new Problems(next.log, List::of, this::clusters);
+            Supplier<Health> itsProblems = () -> Health.of(List.of(), clusters());
             notifier = notifier(new Fake(
                     "url", false, event -> event.path("cluster").asText().equals("c0") ? FAILED : Result.ACCEPTED));
             changeMasters(5);
@@ -531,7 +534,7 @@ class NotifierTest {
             FakeLog.connect(node.log, next.log);
             next.log.becomeFollower(node.log.status().self());
             Notifier follower = notifier(next, recording("url", false, received));
-            Problems itsProblems = new Problems(next.log, List::of, List::of);
+            Supplier<Health> itsProblems = () -> Health.of(List.of(), List.of());
             notifier = notifier(new Fake(
                     "url", false, event -> new Result(Outcome.UNAVAILABLE, "status 429", Duration.ofSeconds(60))));
             changeMasters(1);

@@ -42,19 +42,22 @@ public record DryRunText(long now) {
     /** @param severity null for an effect that is neither good nor bad */
     public record Effect(@Nullable Severity severity, String text) {}
 
-    /** Describes a command for one monitored cluster. The state machine must have accepted it. */
+    /** Describes a command for one cluster. The state machine must have accepted it. */
     public List<Effect> ofCluster(String alias, Command command, Forecast forecast) {
         DryRun run = forecast.dryRun();
         RegisteredCluster before = run.before().clusters().get(alias).orElseThrow();
         RegisteredCluster after = run.after().clusters().get(alias).orElseThrow();
         List<Effect> effects = new ArrayList<>();
+        if (!before.tenure().equals(after.tenure())) {
+            effects.add(new Effect(null, "The warning of a rejected publish would end"));
+        }
         if (command instanceof Command.AbortRebuild abort) {
             effects.add(describeAbortOfRebuild(before.roles(), after.roles(), abort.server()));
         } else if (command instanceof Command.AbortReparent) {
             effects.add(describeAbort(before, after, forecast));
             describeReaction(forecast, "").ifPresent(effects::add);
             effects.addAll(describeRemainingBlockers(forecast, before, after));
-        } else {
+        } else if (before.monitoring().isPresent()) {
             effects.addAll(describeRestrictions(before, after));
             describeReactionOrReparent(forecast, before, "").ifPresent(effects::add);
             effects.addAll(describeRemainingBlockers(forecast, before, after));

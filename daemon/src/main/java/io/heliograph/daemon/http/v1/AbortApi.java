@@ -11,7 +11,7 @@ import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.LiveController;
-import io.heliograph.daemon.health.ClusterReport;
+import io.heliograph.daemon.health.HealthCollector;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -39,7 +39,12 @@ import org.jspecify.annotations.Nullable;
  * leaves the servers.
  */
 public record AbortApi(
-        LocalNode node, LiveController controller, WriteService service, WriteHandler writes, DryRuns dryRuns) {
+        LocalNode node,
+        LiveController controller,
+        HealthCollector collector,
+        WriteService service,
+        WriteHandler writes,
+        DryRuns dryRuns) {
 
     private static final Duration DIAGNOSIS_TIMEOUT = Duration.ofSeconds(4);
 
@@ -138,7 +143,7 @@ public record AbortApi(
                 node.state().isBlank(cluster),
                 cooldownUntil > before.restrictions().cooldownUntil(),
                 ClusterJson.deadline(cooldownUntil),
-                ProblemJson.listOf(ClusterReport.of(cluster, controller)),
+                ProblemJson.listOf(collector.report(cluster)),
                 TopologyApi.probed(probes),
                 OperationJson.lastOf(cluster)));
     }

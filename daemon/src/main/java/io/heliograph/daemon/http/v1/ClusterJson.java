@@ -16,6 +16,7 @@ import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.health.ClusterReport;
+import io.heliograph.daemon.health.HealthCollector;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.json.ResponseSchema;
@@ -33,7 +34,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Renders a cluster from this node's state. */
-public record ClusterJson(LocalNode node, LiveController controller) {
+public record ClusterJson(LocalNode node, LiveController controller, HealthCollector collector) {
 
     @ResponseSchema("Cluster")
     record Cluster(
@@ -101,7 +102,7 @@ public record ClusterJson(LocalNode node, LiveController controller) {
     }
 
     private Cluster of(RegisteredCluster cluster, @Nullable OperationJson lastOperation, boolean assessesAgain) {
-        ClusterReport report = ClusterReport.of(cluster, controller);
+        ClusterReport report = collector.report(cluster);
         ClusterStatus status = Objects.requireNonNullElse(report.status(), ClusterStatus.INITIAL);
         Monitored monitored = cluster.monitoring().isEmpty()
                 ? null

@@ -1,5 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
+import io.heliograph.command.Command;
+import io.heliograph.command.KnownStore;
 import io.heliograph.daemon.health.MemberStatus.Member;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
@@ -13,6 +15,7 @@ import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.daemon.masters.WriteOutcome;
+import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.raft.MemberChange;
@@ -24,7 +27,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /** {@code /v1/members}: lists the members of the group, and adds, replaces or removes one. */
-public record MembersApi(LocalNode node, WriteHandler writes) {
+public record MembersApi(LocalNode node, WriteService service, WriteHandler writes) {
 
     private static final Pattern ID = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,63}");
 
@@ -47,7 +50,8 @@ public record MembersApi(LocalNode node, WriteHandler writes) {
                 })
                 .add("POST", "/v1/members", RouteAccess.ADMIN, this::add)
                 .add("PUT", "/v1/members/{id}", RouteAccess.ADMIN, this::replace)
-                .add("DELETE", "/v1/members/{id}", RouteAccess.ADMIN, this::remove);
+                .add("DELETE", "/v1/members/{id}", RouteAccess.ADMIN, this::remove)
+                .add("DELETE", "/v1/members/{id}/stores/{store}", RouteAccess.ADMIN, this::retireStore);
     }
 
     private List<Member> list() {
@@ -68,6 +72,24 @@ public record MembersApi(LocalNode node, WriteHandler writes) {
 
     private ApiResponse remove(ApiRequest request) {
         return render(change(request, new MemberChange.Remove(checkId(request.path("id")))));
+    }
+
+    private ApiResponse retireStore(ApiRequest request) {
+        String id = checkId(request.path("id"));
+        String name = request.path("store");
+        node.catchUp();
+        List<KnownStore> stores = node.state().stores().of(id).stream()
+                .filter(store -> store.name().equals(name))
+                .toList();
+        if (stores.isEmpty()) {
+            throw HttpProblem.conflict(
+                    "the group knows no store " + id + "/" + name + "; heliograph status lists the missing stores");
+        } else if (stores.stream().noneMatch(KnownStore::isMissing)) {
+            throw HttpProblem.conflict(
+                    "the store " + id + "/" + name + " is still configured; remove it from the file of " + id
+                            + ", and reload that node. If the node is lost for good, use heliograph member remove");
+        }
+        return writes.render(writes.commit(request, () -> service.append(new Command.ForgetStores(id, name))));
     }
 
     /** Changes the members; blocks until the outcome is known. */

@@ -95,12 +95,12 @@ public record OverviewApi(LocalNode node, StatusApi status, PendingApi pending, 
                 node.checkCaughtUp(); // without rows, a starting node can still report on the members
             }
             // in this order: a write set that a node had applied, and then no longer had pending, was delivered
-            return status.collector().nodes().thenCompose(nodes -> pending.all().thenApplyAsync(backlogs -> {
-                Map<String, List<StoreDelivery>> stores = new LinkedHashMap<>();
-                nodes.forEach(each -> stores.put(each.id(), storesOf(each, backlogs)));
-                return ApiResponse.ok(
-                        overview(request, Health.of(nodes, status.collector().clusters()), stores, limit));
-            }));
+            return status.collector().health().thenCompose(health -> pending.all()
+                    .thenApplyAsync(backlogs -> {
+                        Map<String, List<StoreDelivery>> stores = new LinkedHashMap<>();
+                        health.nodes().forEach(each -> stores.put(each.id(), storesOf(each, backlogs)));
+                        return ApiResponse.ok(overview(request, health, stores, limit));
+                    }));
         });
     }
 
@@ -136,7 +136,8 @@ public record OverviewApi(LocalNode node, StatusApi status, PendingApi pending, 
                 .filter(cluster -> search.isEmpty() || matches(cluster, search))
                 .map(cluster -> rank(
                         cluster,
-                        reports.computeIfAbsent(cluster.alias(), alias -> ClusterReport.of(cluster, controller)),
+                        reports.computeIfAbsent(
+                                cluster.alias(), alias -> status.collector().report(cluster)),
                         stores.values()))
                 .sorted(PROBLEMS_FIRST)
                 .toList();

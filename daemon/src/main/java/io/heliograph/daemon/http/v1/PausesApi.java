@@ -70,7 +70,7 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
     private CompletableFuture<ApiResponse> acknowledge(ApiRequest request) {
         Acknowledge body = Fields.optionalBody(request, Acknowledge.class);
         String alias = request.path("alias");
-        ClustersApi.requireMonitored(node, alias, null);
+
         if (DryRuns.isRequested(request, body.dryRun())) {
             return CompletableFuture.completedFuture(dryRuns.ofCluster(alias, new Command.Acknowledge(alias, null)));
         }

@@ -37,6 +37,10 @@ record ProblemJson(
     }
 
     static ProblemJson of(Problem problem) {
+        // the facts of a stale data centre name its clusters already
+        List<Problem> shown = problem.consequences().stream()
+                .filter(each -> each.condition().kind() != Condition.OLD_MASTER)
+                .toList();
         ActiveCondition condition = problem.condition();
         return new ProblemJson(
                 condition.kind(),
@@ -49,11 +53,11 @@ record ProblemJson(
                 condition.impact().sentence(),
                 condition.remedy(),
                 condition.kind().runbook(),
-                problem.consequences().stream()
+                shown.stream()
                         .limit(MAX_CONSEQUENCES)
                         .map(each -> consequence(each, condition.remedy()))
                         .toList(),
-                problem.consequences().size());
+                shown.size());
     }
 
     private static Consequence consequence(Problem problem, Remedy ofCause) {

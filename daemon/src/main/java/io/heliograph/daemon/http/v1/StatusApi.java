@@ -35,11 +35,7 @@ public record StatusApi(HealthCollector collector) {
                 .addAsync("GET", "/v1/status", request -> {
                     request.checkQueryNames(Set.of("limit"));
                     int limit = request.query("limit").isPresent() ? Fields.limit(request, 0) : Integer.MAX_VALUE;
-                    // not on the thread of the Raft transport: it takes a while for thousands of clusters
-                    return collector
-                            .nodes()
-                            .thenApplyAsync(
-                                    nodes -> ApiResponse.ok(render(Health.of(nodes, collector.clusters()), limit)));
+                    return collector.health().thenApply(health -> ApiResponse.ok(render(health, limit)));
                 });
     }
 

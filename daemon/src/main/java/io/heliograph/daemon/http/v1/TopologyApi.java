@@ -20,6 +20,7 @@ import io.heliograph.daemon.ha.runtime.NamedServers;
 import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.health.Badge;
 import io.heliograph.daemon.health.ClusterReport;
+import io.heliograph.daemon.health.HealthCollector;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -53,7 +54,12 @@ import org.jspecify.annotations.Nullable;
  * The servers of monitored clusters: shows the nodes' probe results, discovers servers, and verifies promotions by
  * other tools.
  */
-public record TopologyApi(LocalNode node, LiveController controller, WriteService service, WriteHandler writes) {
+public record TopologyApi(
+        LocalNode node,
+        LiveController controller,
+        HealthCollector collector,
+        WriteService service,
+        WriteHandler writes) {
 
     /** A hook gets its response this long before its report expires, so that the condition still refers to it. */
     private static final Duration HOOK_MARGIN = Duration.ofMillis(500);
@@ -244,7 +250,7 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
     }
 
     private Topology topology(RegisteredCluster cluster, List<Server> servers) {
-        ClusterReport shown = ClusterReport.of(cluster, controller);
+        ClusterReport shown = collector.report(cluster);
         ClusterStatus status = Objects.requireNonNullElse(shown.status(), ClusterStatus.INITIAL);
         return new Topology(
                 cluster.master().address(),
@@ -252,7 +258,7 @@ public record TopologyApi(LocalNode node, LiveController controller, WriteServic
                 node.state().isBlank(cluster),
                 shown.severity(),
                 ProblemJson.listOf(shown),
-                new ClusterJson(node, controller)
+                new ClusterJson(node, controller, collector)
                         .monitored(cluster, status, ReadinessJson.of(cluster, status.readiness())),
                 shown.health(),
                 shown.failover(),

@@ -1,6 +1,8 @@
 package io.heliograph.daemon.http.write;
 
+import io.heliograph.command.KnownStore;
 import io.heliograph.daemon.http.write.WaitOptions.Level;
+import io.heliograph.fsm.KnownStores;
 import io.heliograph.kv.Revision;
 import io.heliograph.raft.GroupMember;
 import java.time.Duration;
@@ -41,6 +43,7 @@ final class DeliveryWait {
     private final Map<String, Revision> heads;
     private final String self;
     private final List<GroupMember> members;
+    private final KnownStores knownStores;
     private final MemberQuery query;
     private final Executor executor;
     private final long deadline;
@@ -62,6 +65,7 @@ final class DeliveryWait {
             Map<String, Revision> heads,
             String self,
             List<GroupMember> group,
+            KnownStores knownStores,
             MemberQuery query,
             Executor executor) {
         this.options = options;
@@ -70,6 +74,7 @@ final class DeliveryWait {
         this.members = options.level() == Level.LOCAL
                 ? group.stream().filter(member -> member.id().equals(self)).toList()
                 : group;
+        this.knownStores = knownStores;
         this.query = query;
         this.executor = executor;
         this.deadline = System.nanoTime() + options.timeout().toNanos();
@@ -111,7 +116,7 @@ final class DeliveryWait {
         update(member, stores);
         if (isReached()) {
             reached.complete(true);
-        } else if (!isDelivered(member.id()) && !reached.isDone()) {
+        } else if (isAwaited(member.id()) && !reached.isDone()) {
             CompletableFuture.delayedExecutor(RETRY_PAUSE.toMillis(), TimeUnit.MILLISECONDS, executor)
                     .execute(() -> {
                         if (!reached.isDone()) {
@@ -142,6 +147,11 @@ final class DeliveryWait {
         return stores != null && stores.values().stream().allMatch(held -> held);
     }
 
+    /** A missing store can return during the wait. */
+    private boolean isAwaited(String id) {
+        return !isDelivered(id) || known().getOrDefault(id, Map.of()).containsValue(false);
+    }
+
     private boolean isReached() {
         return switch (options.level()) {
             case COMMITTED -> true;
@@ -151,7 +161,8 @@ final class DeliveryWait {
                         members.stream().filter(GroupMember::voting).toList();
                 yield voting.stream().filter(member -> isDelivered(member.id())).count() > voting.size() / 2;
             }
-            case ALL -> members.stream().allMatch(member -> isDelivered(member.id()));
+            case ALL -> members.stream().allMatch(member -> isDelivered(member.id()))
+                    && known().values().stream().noneMatch(stores -> stores.containsValue(false));
         };
     }
 
@@ -183,9 +194,33 @@ final class DeliveryWait {
         queries.forEach(each -> each.cancel(true));
     }
 
-    /** The latest state of the stores of each member that responded. */
+    /** The latest state of the stores of each member that responded. A wait for all includes the missing stores. */
     synchronized Map<String, Map<String, Boolean>> known() {
-        return new LinkedHashMap<>(known);
+        Map<String, Map<String, Boolean>> all = new LinkedHashMap<>();
+        known.forEach((node, reported) -> {
+            Map<String, Boolean> stores = new LinkedHashMap<>(reported);
+            if (options.level() == Level.ALL) {
+                knownStores.of(node).stream()
+                        .filter(store -> !isConfigured(store))
+                        .forEach(store -> stores.merge(store.name(), isDeliveredByStandby(store), Boolean::logicalAnd));
+            }
+            all.put(node, stores);
+        });
+        return all;
+    }
+
+    /** The node's response is newer than the log, but does not show that another type of store has taken the name. */
+    private synchronized boolean isConfigured(KnownStore store) {
+        boolean isReplaced = store.isMissing()
+                && knownStores.of(store.node()).stream()
+                        .anyMatch(other -> !other.isMissing() && other.name().equals(store.name()));
+        return !isReplaced && known.getOrDefault(store.node(), Map.of()).containsKey(store.name());
+    }
+
+    private synchronized boolean isDeliveredByStandby(KnownStore missing) {
+        return knownStores.all().stream()
+                .filter(other -> other.target().equals(missing.target()) && isConfigured(other))
+                .anyMatch(other -> known.getOrDefault(other.node(), Map.of()).getOrDefault(other.name(), false));
     }
 
     /** The queried members that did not respond to the latest query, in order. */

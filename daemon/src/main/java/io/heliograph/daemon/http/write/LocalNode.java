@@ -3,7 +3,6 @@ package io.heliograph.daemon.http.write;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.delivery.Delivery;
-import io.heliograph.daemon.delivery.DeliveryCheck;
 import io.heliograph.daemon.health.HealthCollector;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.ProblemKind;
@@ -30,7 +29,6 @@ public record LocalNode(
         ReplicatedLog log,
         StateMachine machine,
         Delivery delivery,
-        DeliveryCheck deliveryCheck,
         BooleanSupplier caughtUp,
         Supplier<List<ActiveCondition>> warnings) {
 

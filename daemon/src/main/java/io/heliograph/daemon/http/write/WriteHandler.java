@@ -184,7 +184,13 @@ public final class WriteHandler {
 
     private CompletableFuture<ApiResponse> await(Committed committed, WaitOptions options) {
         DeliveryWait wait = new DeliveryWait(
-                options, committed.heads(), node.id(), node.log().members(), this::send, executor);
+                options,
+                committed.heads(),
+                node.id(),
+                node.log().members(),
+                node.state().stores(),
+                this::send,
+                executor);
         waits.add(wait);
         if (ended) {
             wait.end();

@@ -26,7 +26,7 @@ paths:
       x-role: read
       responses:
         "200":
-          description: Every member. One that does not respond within two seconds has only id, dataCentre, oldMasters, and reachable false.
+          description: Every member. One that does not respond within two seconds has only id, dataCentre, and reachable false.
           content:
             application/json:
               schema:
@@ -270,7 +270,7 @@ paths:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     post:
       operationId: acknowledge
-      summary: End the cooldown after an automatic failover
+      summary: End the cooldown after an automatic failover, and the warning of a rejected publish
       x-role: write
       requestBody:
         content:
@@ -697,6 +697,17 @@ paths:
       summary: Remove a member
       x-role: admin
       responses: *members
+  /v1/members/{id}/stores/{store}:
+    parameters:
+      - { name: id, in: path, required: true, schema: { type: string } }
+      - { name: store, in: path, required: true, schema: { type: string } }
+    delete:
+      operationId: retireStore
+      summary: Forget a store that is missing from a member's configuration
+      x-role: admin
+      responses:
+        "200": { description: Committed., content: { application/json: { schema: { $ref: "#/components/schemas/Written" } } } }
+        default: { $ref: "#/components/responses/Problem" }
   /v1/tokens:
     get:
       operationId: listTokens
@@ -1584,14 +1595,6 @@ components:
           additionalProperties: { type: object, properties: { stores: *storeEpochs, problem: { type: string } }, additionalProperties: false }
       required: [group, epoch]
       additionalProperties: false
-    OldMaster:
-      type: object
-      properties:
-        cluster: { type: string }
-        named: { description: The server that the store names., type: string }
-        master: { type: string }
-      required: [cluster, named, master]
-      additionalProperties: false
     Store:
       type: object
       properties:
@@ -1607,10 +1610,6 @@ components:
           type: [number, "null"]
           description: Time since the last drift check; null if there was none.
         lastError: { type: string }
-        oldMasters:
-          description: Up to ten clusters for which it still names a master that was replaced over 5 s ago.
-          type: array
-          items: { $ref: "#/components/schemas/OldMaster" }
         unpublished:
           description: Up to ten clusters that this kind of store cannot publish.
           type: array
@@ -1623,7 +1622,7 @@ components:
             required: [cluster, reason, wasPublished]
             additionalProperties: false
         standbyFor: { description: "The store for which this node is the standby writer, as NODE/STORE.", type: [string, "null"] }
-      required: [name, type, state, headRevision, deliveredRevision, pending, lagSeconds, drifted, verifiedSecondsAgo, lastError, oldMasters, unpublished, standbyFor]
+      required: [name, type, state, headRevision, deliveredRevision, pending, lagSeconds, drifted, verifiedSecondsAgo, lastError, unpublished, standbyFor]
       additionalProperties: false
     Node:
       type: object
@@ -1657,10 +1656,6 @@ components:
       properties:
         id: { type: string }
         reachable: { const: false }
-        oldMasters:
-          description: Up to ten clusters whose master has changed since it last responded, unless a standby writer serves its stores.
-          type: array
-          items: { $ref: "#/components/schemas/OldMaster" }
         dataCentre: { description: "The last one that it has reported, or else its id.", type: string }
-      required: [id, reachable, oldMasters, dataCentre]
+      required: [id, reachable, dataCentre]
       additionalProperties: false

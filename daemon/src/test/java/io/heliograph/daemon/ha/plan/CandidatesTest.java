@@ -16,6 +16,7 @@ import io.heliograph.daemon.ha.plan.Candidates.Candidate;
 import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.Tenure;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.HashMap;
@@ -59,7 +60,8 @@ class CandidatesTest {
                 FailoverPolicy.manual(noPromote),
                 null,
                 FailoverRestrictions.NONE,
-                false);
+                false,
+                Tenure.NONE);
         Candidates candidates = Candidates.forSwitchover(
                 cluster, Divergence.withErrantTransactions(cluster, Replicas.view(cluster, view)), 0);
         assertThat(candidates.eligible()).as("the other replica").contains(OTHER);
@@ -182,7 +184,8 @@ class CandidatesTest {
                     policy,
                     null,
                     FailoverRestrictions.NONE,
-                    false);
+                    false,
+                    Tenure.NONE);
             assertThat(Candidates.forSwitchover(cluster, Replicas.view(cluster, view), 0)
                             .hasFaults())
                     .isEqualTo(policy.isAutomatic());

@@ -13,6 +13,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.Tenure;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.HashMap;
@@ -76,7 +77,8 @@ class RankingTest {
                         FailoverPolicy.NONE,
                         null,
                         FailoverRestrictions.NONE,
-                        false),
+                        false,
+                        Tenure.NONE),
                 ClusterView.of(ClusterView.Basis.LOCKED_READS, monitoring.servers(), view));
         HostPort best = ranking.best(List.of(FAR, NEAR)).orElseThrow();
         return best + ": " + ranking.reason(best, List.of(FAR, NEAR));

@@ -24,6 +24,7 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.Tenure;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -61,7 +62,8 @@ class ConditionsTest {
                 policy,
                 running,
                 FailoverRestrictions.NONE,
-                false);
+                false,
+                Tenure.NONE);
     }
 
     private static ClusterStatus status(Condition condition, FailoverPolicy policy, Readiness readiness) {

@@ -12,6 +12,7 @@ import io.heliograph.daemon.db.ServerStatus.Source;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.Tenure;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.HashMap;
@@ -57,7 +58,8 @@ class ReadTrafficTest {
                 FailoverPolicy.manual(List.of(DB2)),
                 null,
                 new FailoverRestrictions(List.of(new FailoverRestrictions.Pause(DB2, MAINTENANCE_UNTIL, "")), 0),
-                false);
+                false,
+                Tenure.NONE);
         return ReadTraffic.problem(cluster, server, Replicas.view(cluster, view), Set.of(), 5_000, millis);
     }
 

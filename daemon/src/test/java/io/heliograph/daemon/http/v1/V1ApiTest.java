@@ -97,8 +97,7 @@ class V1ApiTest {
         node.log.differFrom("dc2");
 
         assertThat(headline()).isEqualTo("The group " + Condition.STATE_MISMATCH.title());
-        assertThat(client.get("/metrics").body())
-                .containsPattern("heliograph_node_condition.*state-mismatch.*critical.* 1");
+        assertThat(client.get("/metrics").body()).containsPattern("heliograph_problem.*state-mismatch.*critical.* 1");
 
         node.log.differFrom();
         assertThat(headline()).doesNotContain(Condition.STATE_MISMATCH.title());
@@ -417,7 +416,7 @@ class V1ApiTest {
                         "\\[\\{\"name\":\"internal\",\"type\":\"fake\",\"standbyFor\":null,\"state\":\"up\",\"headRevision\":"
                                 + FIRST
                                 + ",\"deliveredRevision\":0,\"pending\":1,\"lagSeconds\":[0-9.E-]+,\"drifted\":0,\"verifiedSecondsAgo\":null,\"lastError\":\"\""
-                                + ",\"oldMasters\":\\[],\"unpublished\":\\[]}]");
+                                + ",\"unpublished\":\\[]}]");
         node.log.loseLeader();
         assertThat(client.get("/v1/node").json().path("leader").isNull()).isTrue();
     }

@@ -3,6 +3,7 @@ package io.heliograph.daemon.http.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.daemon.http.write.WaitOptions.Level;
+import io.heliograph.fsm.KnownStores;
 import io.heliograph.kv.Revision;
 import io.heliograph.raft.GroupMember;
 import java.io.IOException;
@@ -26,6 +27,7 @@ class DeliveryWaitTest {
                 Map.of("a", new Revision(7)),
                 "dc1",
                 MEMBERS,
+                new KnownStores(List.of()),
                 (member, heads, timeout) -> member.id().equals("dc3")
                         ? CompletableFuture.failedFuture(new IOException("refused"))
                         : CompletableFuture.completedFuture(Map.of("internal", true)),

@@ -1,0 +1,239 @@
+package io.heliograph.daemon.health;
+
+import io.heliograph.command.KnownStore;
+import io.heliograph.daemon.config.Configuration;
+import io.heliograph.daemon.delivery.StoreStatus;
+import io.heliograph.daemon.delivery.UnconfirmedMaster;
+import io.heliograph.daemon.delivery.UnconfirmedMaster.Progress;
+import io.heliograph.daemon.health.NamedMaster.Evidence;
+import io.heliograph.daemon.health.NamedMaster.State;
+import io.heliograph.fsm.MasterChange;
+import io.heliograph.fsm.MasterHistory;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
+import io.heliograph.fsm.Tenure;
+import io.heliograph.kv.Revision;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which master each data centre names, and whether that is an old master. No other class does.
+ *
+ * <p>A store names an old master if a drift check has read one, or if the store has not confirmed a change of master
+ * within {@link #GRACE}. A change that only awaits its turn in a working store does not count. The evidence is the
+ * report of the store's node, or else the log's {@link KnownStore#confirmed}. One current writer of a store is enough.
+ *
+ * <p>Threads: any.
+ */
+final class NamedMasters {
+
+    static final Duration GRACE = Duration.ofSeconds(5);
+
+    private static final Comparator<NamedMaster> BEST_FIRST = Comparator.comparing(NamedMaster::state)
+            .thenComparing(NamedMaster::evidence)
+            .thenComparing(NamedMaster::since, Comparator.nullsFirst(Comparator.reverseOrder()));
+
+    /**
+     * The moment {@link #GRACE} before the nodes were queried. Earlier changes are overdue.
+     *
+     * @param millis by the wall clock, in milliseconds since 1970
+     * @param applied what this node had applied by then. It covers a change whose proposer's clock was ahead
+     */
+    record Cutoff(long millis, Revision applied) {}
+
+    /**
+     * One node's view of one store.
+     *
+     * @param status null if the node does not respond, or no longer has the store
+     * @param applied see {@link NodeHealth.Backlogs#applied}
+     * @param unconfirmed by alias
+     */
+    private record Writer(
+            KnownStore store,
+            MemberStatus.@Nullable Store status,
+            Revision applied,
+            Map<String, UnconfirmedMaster> unconfirmed) {
+
+        /** The newest revision of the cluster that the store is known to have accepted. */
+        Revision held(String alias) {
+            UnconfirmedMaster pending = unconfirmed.get(alias);
+            Revision reported = pending == null ? applied : pending.held();
+            return reported.isNewerThan(store.confirmed()) ? reported : store.confirmed();
+        }
+    }
+
+    private final Cutoff cutoff;
+
+    /** The writers of each store, by data centre. */
+    private final Map<String, Map<KnownStore.Target, List<Writer>>> writers = new TreeMap<>();
+
+    NamedMasters(List<NodeHealth> nodes, Cutoff cutoff) {
+        this.cutoff = cutoff;
+        Map<String, String> dataCentres =
+                nodes.stream().collect(Collectors.toMap(NodeHealth::id, NodeHealth::dataCentre));
+        for (NodeHealth node : nodes) {
+            for (KnownStore store : node.externalStores()) {
+                String owner = store.target().owner();
+                add(dataCentres.getOrDefault(owner, owner), node, store);
+            }
+        }
+        for (NodeHealth node : nodes) {
+            if (!writers.containsKey(node.dataCentre())) {
+                add(
+                        node.dataCentre(),
+                        node,
+                        new KnownStore(
+                                node.id(),
+                                node.dataCentre(),
+                                Configuration.INTERNAL_STORE,
+                                "",
+                                null,
+                                Revision.NONE,
+                                false));
+            }
+        }
+    }
+
+    private void add(String dataCentre, NodeHealth node, KnownStore store) {
+        List<UnconfirmedMaster> backlog = node.backlogs().byStore().get(store.name());
+        MemberStatus.Store status = node.status().stores().stream()
+                .filter(each -> each.name().equals(store.name()))
+                .findFirst()
+                .orElse(null);
+        boolean isStarting = node.status() instanceof MemberStatus.Node own && !own.delivering();
+        Writer writer = store.isMissing() || backlog == null || isStarting
+                ? new Writer(store, null, Revision.NONE, Map.of())
+                : new Writer(
+                        store,
+                        status,
+                        node.backlogs().applied(),
+                        backlog.stream().collect(Collectors.toMap(UnconfirmedMaster::alias, each -> each)));
+        writers.computeIfAbsent(dataCentre, unused -> new LinkedHashMap<>())
+                .computeIfAbsent(store.target(), unused -> new ArrayList<>())
+                .add(writer);
+    }
+
+    /** One for each data centre, sorted by its name. */
+    List<NamedMaster> of(RegisteredCluster cluster, ReplicatedState state) {
+        List<NamedMaster> named = new ArrayList<>();
+        writers.forEach((dataCentre, stores) -> named.add(stores.values().stream()
+                .map(ofStore -> combine(ofStore.stream()
+                        .map(writer -> new Comparison(dataCentre, writer, cluster, state).result())
+                        .toList()))
+                .max(BEST_FIRST)
+                .orElseThrow()));
+        return named;
+    }
+
+    /** What one writer has read from the store outweighs what another one has written. */
+    private static NamedMaster combine(List<NamedMaster> ofWriters) {
+        return ofWriters.stream()
+                .filter(each -> each.evidence() == Evidence.READ)
+                .findFirst()
+                .orElseGet(() -> Collections.min(ofWriters, BEST_FIRST));
+    }
+
+    /** Compares one writer's view of one cluster with the log. */
+    private final class Comparison {
+        private final String dataCentre;
+        private final Writer writer;
+        private final RegisteredCluster cluster;
+        private final ReplicatedState state;
+        private final Revision held;
+        private final @Nullable HostPort read;
+        private final @Nullable Progress progress;
+
+        Comparison(String dataCentre, Writer writer, RegisteredCluster cluster, ReplicatedState state) {
+            UnconfirmedMaster pending = writer.unconfirmed.get(cluster.alias());
+            this.dataCentre = dataCentre;
+            this.writer = writer;
+            this.cluster = cluster;
+            this.state = state;
+            this.held = writer.held(cluster.alias());
+            this.read = pending == null ? null : pending.read();
+            this.progress = pending == null ? null : pending.progress();
+        }
+
+        NamedMaster result() {
+            MemberStatus.Store status = writer.status;
+            HostPort master = cluster.master().address();
+            Tenure.FormerMaster former = cluster.formerMaster();
+            boolean isUp = status != null && status.state() != StoreStatus.State.DOWN;
+            Evidence ofHeld = isUp && progress != Progress.STALLED ? Evidence.CONFIRMED : Evidence.LAST_KNOWN;
+            boolean isEmpty = (status != null && status.lastError().equals(StoreStatus.BLANKED))
+                    || progress == Progress.UNPUBLISHABLE
+                    || (state.isBlank(cluster) && !cluster.revision().isNewerThan(held));
+
+            if (status == null && writer.store.name().equals(Configuration.INTERNAL_STORE)) {
+                return named(State.UNKNOWN, null, Evidence.UNKNOWN, null);
+            } else if (master.equals(read)) {
+                return named(State.CURRENT, master, Evidence.READ, null);
+            } else if (isEmpty && read == null) {
+                return named(State.NONE, null, ofHeld, null);
+            } else if (former != null && cluster.tenure().since().isNewerThan(held)) {
+                return afterMissedChange(former);
+            } else if (read != null) {
+                return named(wasMaster(read) ? State.OLD : State.PENDING, read, Evidence.READ, null);
+            }
+            return cluster.tenure().since().isNewerThan(held)
+                    ? named(State.PENDING, null, Evidence.UNKNOWN, null)
+                    : named(State.CURRENT, master, ofHeld, null);
+        }
+
+        private NamedMaster afterMissedChange(Tenure.FormerMaster former) {
+            // the history may have dropped any of the cluster's changes
+            List<MasterChange> history = state.history().all();
+            boolean isHistoryComplete = history.size() < MasterHistory.CAPACITY
+                    || held.isNewerThan(history.get(0).revision());
+            Optional<MasterChange> firstMissed = state.history().of(cluster.alias()).stream()
+                    .filter(change -> change.revision().isNewerThan(held))
+                    .findFirst();
+            Revision revision = firstMissed
+                    .map(MasterChange::revision)
+                    .orElse(cluster.tenure().since());
+            long millis = firstMissed.map(MasterChange::decidedAt).orElse(former.replacedAt());
+            boolean isOverdue = millis < cutoff.millis || !revision.isNewerThan(cutoff.applied);
+            State result = isOverdue && progress != Progress.QUEUED ? State.OLD : State.PENDING;
+            Instant since = Instant.ofEpochMilli(millis);
+
+            if (read != null) {
+                return named(result, read, Evidence.READ, since);
+            } else if (!former.since().isNewerThan(held)) {
+                return named(result, former.address(), Evidence.LAST_KNOWN, since);
+            }
+            // if the master has changed back, the store may have accepted the one in between without confirming it
+            return firstMissed
+                    .filter(change -> isHistoryComplete
+                            && !held.equals(Revision.NONE)
+                            && cluster.tenure().since().isNewerThan(change.revision()))
+                    .map(MasterChange::from)
+                    .filter(server -> !server.equals(cluster.master().address()))
+                    .map(server -> named(result, server, Evidence.LAST_KNOWN, since))
+                    .orElseGet(() -> named(result, null, Evidence.UNKNOWN, since));
+        }
+
+        private boolean wasMaster(HostPort server) {
+            return Stream.concat(
+                            Stream.ofNullable(cluster.formerMaster()).map(Tenure.FormerMaster::address),
+                            state.history().of(cluster.alias()).stream().map(MasterChange::from))
+                    .anyMatch(server::equals);
+        }
+
+        private NamedMaster named(State result, @Nullable HostPort master, Evidence evidence, @Nullable Instant since) {
+            return new NamedMaster(
+                    dataCentre, writer.store.node(), writer.store.name(), result, master, evidence, since);
+        }
+    }
+}

@@ -158,7 +158,7 @@ assert_printed '^dc[123] https://node[123]:3000'
 assert_printed '^OK: All is well'
 for n in 1 2 3; do assert_printed "^dc$n +consul +consul +up +0 "; done
 follow 7
-assert_printed 'dc3 is out of service'
+assert_printed 'dc3 names an old master'
 await has_masters db2 db2 db1
 follow 8
 await has_masters db2 db2 db2

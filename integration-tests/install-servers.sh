@@ -4,7 +4,7 @@
 #   integration-tests/install-servers.sh [NAME...]
 #
 #   NAME  consul, zookeeper, etcd, mariadb, mariadb-11.8, postgresql, mysql-8.0, mysql-8.4, mysql-9, kubernetes, kube-proxy, coredns, chromium, haproxy,
-#         pgbouncer, promtool, mariadb-backup, mysqlbinlog, sshd, sysbench, openssl, curl, jq, cc, shellcheck, namespaces (ip and nft),
+#         pgbouncer, prometheus, promtool, mariadb-backup, mysqlbinlog, sshd, sysbench, openssl, curl, jq, cc, shellcheck, namespaces (ip and nft),
 #         actionlint, gh, skopeo, docker-registry, mmdebstrap, newest-jdk, build (a JDK, Maven and basic tools),
 #         consul-template (or else Vault from conda-forge, whose agent embeds it),
 #         patroni, repmgr, etcd-3.5, haproxy-3.2, mkdocs (with its theme), or packaging (what a release needs); all of them by default
@@ -386,7 +386,7 @@ fetch_programs() {
 
 # --- main ---------------------------------------------------------------------------------------------------------
 
-all=(consul zookeeper etcd mariadb mariadb-11.8 postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes kube-proxy coredns chromium haproxy pgbouncer promtool
+all=(consul zookeeper etcd mariadb mariadb-11.8 postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes kube-proxy coredns chromium haproxy pgbouncer prometheus promtool
   openssl curl jq cc shellcheck mariadb-backup mysqlbinlog sshd sysbench namespaces mkdocs packaging
   consul-template actionlint gh skopeo docker-registry mmdebstrap newest-jdk build patroni repmgr etcd-3.5 haproxy-3.2)
 [ $# -gt 0 ] || set -- "${all[@]}"
@@ -406,7 +406,7 @@ for name in "$@"; do
   ! is_installed "$name" || continue
   case "$name" in
     consul) is_debian && fetch_consul ;;
-    promtool) is_debian && unpack_program promtool prometheus ;;
+    promtool | prometheus) is_debian && unpack_program "$name" prometheus ;;
     docker-registry) is_debian && unpack_program "$name" "$name" ;;
     mariadb-11.8) is_debian && fetch_mariadb ;;
     mysql-9) is_debian && fetch_mysql ;;

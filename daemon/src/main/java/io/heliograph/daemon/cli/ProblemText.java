@@ -23,9 +23,11 @@ final class ProblemText {
         List<String> body = new ArrayList<>(ApiClient.strings(problem.path("facts")));
         body.add(labelled("Impact:", problem.path("impact").asText()));
         body.addAll(remedy(problem.path("remedy")));
+        // an old master is listed with the faults that have caused it
+        String label = problem.path("name").asText().equals("old-master") ? "Related:" : "Consequence:";
         for (JsonNode each : problem.path("consequences")) {
             body.add(labelled(
-                    "Consequence:",
+                    label,
                     each.path("subject").asText() + " (" + each.path("name").asText() + ")"));
             Stream.concat(ApiClient.strings(each.path("facts")).stream(), lastResort(each.path("lastResort")).stream())
                     .forEach(line -> body.add(INDENT + line));

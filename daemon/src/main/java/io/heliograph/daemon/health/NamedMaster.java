@@ -5,6 +5,7 @@ import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.net.HostPort;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -67,7 +68,10 @@ public record NamedMaster(
                         + ". Then see why " + dataCentre + " has missed the change.",
                 "heliograph status");
         return ActiveCondition.of(Condition.OLD_MASTER, "the data centre " + dataCentre + " " + finding, remedy)
-                .withFact("the master is " + current)
+                .withFact("the master is " + current
+                        + (since == null
+                                ? ""
+                                : ", and the store has been behind since " + since.truncatedTo(ChronoUnit.SECONDS)))
                 .withSince(Objects.requireNonNullElse(since, Instant.EPOCH));
     }
 

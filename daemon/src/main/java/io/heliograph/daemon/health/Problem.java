@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 /**
  * A condition of one subject, with the conditions that end when it does.
  *
- * @param consequences have none of their own
+ * @param consequences have none of their own. For {@link Condition#OLD_MASTER}, they include its causes
  */
 public record Problem(Subject subject, ActiveCondition condition, List<Problem> consequences) {
 

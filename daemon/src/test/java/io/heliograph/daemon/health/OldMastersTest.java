@@ -1,6 +1,5 @@
 package io.heliograph.daemon.health;
 
-import java.io.IOException;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -17,6 +16,7 @@ import io.heliograph.fsm.MasterHistory;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -216,8 +216,10 @@ class OldMastersTest {
         AtomicInteger port = new AtomicInteger();
         soon(() -> {
             trio.setMaster("users", "db9:" + port.incrementAndGet());
-            assertThat(inDc3(health().clusters().get(0))).isEqualTo("OLD db1:3306 READ");
+            assertThat(inDc3(health().clusters().get(0))).startsWith("OLD db1:3306");
         });
+        // the drift check waits until the store is idle
+        soon(() -> assertThat(inDc3(health().clusters().get(0))).isEqualTo("OLD db1:3306 READ"));
         consul.heal();
         expectProblems();
     }

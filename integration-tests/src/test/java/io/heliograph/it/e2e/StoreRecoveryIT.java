@@ -67,7 +67,11 @@ class StoreRecoveryIT {
         etcd.stop();
         try {
             publish("orders", NEW);
-            awaitStatus("CRITICAL: dc3/etcd is down", OLD + " for orders, whose master is " + NEW);
+            awaitStatus(
+                    "CRITICAL: dc3 names an old master",
+                    "dc3/etcd (store-down)",
+                    OLD + " for orders",
+                    "The master is " + NEW);
         } finally {
             etcd.restart();
         }
@@ -83,7 +87,7 @@ class StoreRecoveryIT {
         group.node("dc3").kill9();
         try {
             publish("billing", NEW);
-            awaitStatus("CRITICAL: dc3 is out of service", OLD + " for billing, whose master is " + NEW);
+            awaitStatus("CRITICAL: dc3 names an old master", OLD + " for billing", "The master is " + NEW);
         } finally {
             group.node("dc3").start();
         }

@@ -175,6 +175,10 @@ public final class ServerBinaries {
         return find("cc", "CC", "cc");
     }
 
+    static Optional<Path> prometheus() {
+        return find("prometheus", "PROMETHEUS", "prometheus");
+    }
+
     static Optional<Path> promtool() {
         return find("promtool", "PROMTOOL", "promtool");
     }

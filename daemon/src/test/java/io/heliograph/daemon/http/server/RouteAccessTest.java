@@ -172,6 +172,7 @@ public class RouteAccessTest {
         "PUT, /v1/epoch, ADMIN",
         "POST, /v1/members, ADMIN",
         "DELETE, /v1/members/{id}, ADMIN",
+        "DELETE, /v1/members/{id}/stores/{store}, ADMIN",
         "GET, /api/submit-masters-to-kv-stores, WRITE",
         "GET, /api/raft-yield/{node}, WRITE",
         "GET, /api/raft-snapshot, WRITE",

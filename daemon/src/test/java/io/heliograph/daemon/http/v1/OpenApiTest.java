@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.command.Command;
+import io.heliograph.command.KnownStore;
 import io.heliograph.daemon.auth.Role;
 import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.Client.Reply;
@@ -12,6 +14,7 @@ import io.heliograph.daemon.http.OpenApi.Operation;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
 import io.heliograph.daemon.http.server.Router;
+import io.heliograph.kv.Revision;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.testing.Patience;
 import java.util.List;
@@ -181,7 +184,10 @@ class OpenApiTest {
             }
             call(node, "PUT", "/v1/epoch", "{'atLeast':2}", 200);
             call(node, "POST", "/v1/members", "{'id':'dc9','raft':'h:1','http':'http://h:2'}", 200);
+            node.commit(new Command.RecordStores(
+                    "dc2", List.of(new KnownStore("dc2", "dc2", "consul", "consul", null, Revision.NONE, true))));
             call(node, "PUT", "/v1/members/dc2", "{'raft':'h:3','http':'http://h:4'}", 200);
+            call(node, "DELETE", "/v1/members/dc2/stores/consul", "", 200);
             call(node, "POST", "/v1/leader", "{'to':'dc2'}", 200);
         }
     }

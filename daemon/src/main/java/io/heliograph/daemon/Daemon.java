@@ -101,13 +101,13 @@ public final class Daemon implements AutoCloseable {
 
     private final LocalNode node;
     private final ApiServer server;
-    private final StoreRecorder recorder;
+    
     private final OpenParts parts;
 
-    private Daemon(LocalNode node, ApiServer server, StoreRecorder recorder, OpenParts parts) {
+    private Daemon(LocalNode node, ApiServer server, OpenParts parts) {
         this.node = node;
         this.server = server;
-        this.recorder = recorder;
+        
         this.parts = parts;
     }
 
@@ -220,8 +220,7 @@ public final class Daemon implements AutoCloseable {
                 configuration,
                 log,
                 machine,
-                delivery,
-                delivery::isOpen,
+                delivery, recorder, delivery::isOpen,
                 () -> warnings(newer, check, notifier, writes, controller));
         registerMetrics(node, controller, metrics);
         metrics.watchRejectedLogins(authenticator::rejectedLogins);
@@ -262,7 +261,7 @@ public final class Daemon implements AutoCloseable {
                 configuration.http().listen(),
                 configuration.raft().listen(),
                 configuration.node().dataDir());
-        return new Daemon(node, server, recorder, parts);
+        return new Daemon(node, server, parts);
     }
 
     private static Map<Hook, Path> hookPrograms(Configuration.Hooks hooks) {
@@ -490,7 +489,7 @@ public final class Daemon implements AutoCloseable {
     /** Transfers leadership if this node leads, completes the requests in progress, then stops. Takes a few seconds. */
     @Override
     public void close() {
-        recorder.recordChanges();
+        
         if (node.log().status().isLeader() && node.log().members().size() > 1) {
             node.log()
                     .transferLeadership()
@@ -502,8 +501,7 @@ public final class Daemon implements AutoCloseable {
                     })
                     .join();
         }
-        server.drain(node.configuration().http().requestTimeout());
-        parts.close();
+        server.drain(node.configuration().http().requestTimeout()); node.recorder().recordChanges(); parts.close();
     }
 
     /** The parts that were opened. */

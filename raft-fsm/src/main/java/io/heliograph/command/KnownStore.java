@@ -1,5 +1,9 @@
 package io.heliograph.command;
 
+import java.util.Map;
+import java.util.TreeMap;
+import io.heliograph.net.HostPort;
+import java.util.Collections;
 import io.heliograph.kv.Revision;
 import org.jspecify.annotations.Nullable;
 
@@ -8,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param dataCentre of the node
  * @param standbyFor {@code NODE/STORE} if the node is the standby writer of that store; otherwise null
- * @param confirmed the store has confirmed every change of master up to this revision
+ * @param confirmed the store has confirmed every change of master up to this revision, except for its lapses
+ * @param lapses by alias
  * @param isMissing whether it has disappeared from the node's configuration
  */
 public record KnownStore(
@@ -17,22 +22,34 @@ public record KnownStore(
         String name,
         String type,
         @Nullable String standbyFor,
-        Revision confirmed,
-        boolean isMissing) {
+        Revision confirmed, Map<String, Lapse> lapses, boolean isMissing) {
+
+public KnownStore { lapses = Collections.unmodifiableMap(new TreeMap<>(lapses)); }
+
+/** A store that has confirmed nothing. */
+public KnownStore(String node, String dataCentre, String name, String type, @Nullable String standbyFor) { this(node, dataCentre, name, type, standbyFor, Revision.NONE, Map.of(), false); }
+
+/**
+ * A cluster whose master the store has rejected, or has lost again.
+ *
+ * @param held the newest revision of the cluster that the store has accepted
+ * @param read the address that was last read from the head key; null for none
+ */
+public record Lapse(Revision held, @Nullable HostPort read) {}
 
     /**
      * Identifies a store among all the nodes that write it.
      *
-     * @param owner the id of its primary writer, or the name of a Consul datacenter
-     * @param name as on its primary writer; empty for a Consul datacenter, which each node reaches through its agent
+     * @param location the id of its primary writer, or the name of a Consul datacenter
+     * @param name as in the primary writer's configuration
      */
-    public record Target(String owner, String name, String type) {}
+    public record Target(String location, String name, String type) {}
 
     public Target target() {
         String path = standbyFor == null ? path() : standbyFor;
         int slash = path.indexOf('/');
-        return path.contains("@")
-                ? new Target(path.substring(path.indexOf('@') + 1), "", type)
+        int at = path.indexOf('@'); return at >= 0
+                ? new Target(path.substring(at + 1), path.substring(slash + 1, at), type)
                 : new Target(path.substring(0, slash), path.substring(slash + 1), type);
     }
 
@@ -45,14 +62,10 @@ public record KnownStore(
         return node.equals(other.node) && name.equals(other.name) && type.equals(other.type);
     }
 
-    /** Raises {@link #confirmed}, but never lowers it. */
-    public KnownStore withConfirmed(Revision atLeast) {
-        return atLeast.isNewerThan(confirmed)
-                ? new KnownStore(node, dataCentre, name, type, standbyFor, atLeast, isMissing)
-                : this;
-    }
+    /** The newest revision of a cluster that the store is known to have accepted. */
+public Revision held(String alias) { Lapse lapse = lapses.get(alias); return lapse == null ? confirmed : lapse.held(); }
 
-    public KnownStore asMissing() {
-        return new KnownStore(node, dataCentre, name, type, standbyFor, confirmed, true);
-    }
+public KnownStore withConfirmed(Revision next, Map<String, Lapse> except) { return new KnownStore(node, dataCentre, name, type, standbyFor, next, except, isMissing); }
+
+public KnownStore asMissing() { return new KnownStore(node, dataCentre, name, type, standbyFor, confirmed, lapses, true); }
 }

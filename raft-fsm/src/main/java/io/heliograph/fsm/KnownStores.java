@@ -32,9 +32,7 @@ public record KnownStores(List<KnownStore> all) {
     public KnownStores after(Command.RecordStores command) {
         List<KnownStore> next = new ArrayList<>(command.stores());
         for (KnownStore known : all) {
-            if (next.stream().anyMatch(known::isSameAs)) {
-                next.replaceAll(store -> store.isSameAs(known) ? store.withConfirmed(known.confirmed()) : store);
-            } else {
+            if (next.stream().noneMatch(known::isSameAs)) {
                 next.add(known.node().equals(command.node()) ? known.asMissing() : known);
             }
         }

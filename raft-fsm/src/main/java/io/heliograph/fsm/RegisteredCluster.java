@@ -260,7 +260,9 @@ public record RegisteredCluster(
                 tenure);
     }
 
-    RegisteredCluster withRejectedPublish(Tenure.@Nullable RejectedPublish next) {
+    RegisteredCluster withRejectedPublish(Tenure.@Nullable RejectedPublish next) { return withTenure(new Tenure(tenure.since(), tenure.former(), next)); }
+
+RegisteredCluster withTenure(Tenure next) {
         return new RegisteredCluster(
                 alias,
                 name,
@@ -273,6 +275,6 @@ public record RegisteredCluster(
                 reparentOrNull,
                 restrictions,
                 isWithdrawn,
-                new Tenure(tenure.since(), tenure.former(), next));
+                next);
     }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param since the revision that first published this master
  * @param former null for the cluster's first master
- * @param rejected the latest one since the last accepted publish or acknowledgement; null for none
+ * @param rejected the latest rejection since the last accepted publish or acknowledgement; null for none
  */
 public record Tenure(Revision since, @Nullable FormerMaster former, @Nullable RejectedPublish rejected) {
 

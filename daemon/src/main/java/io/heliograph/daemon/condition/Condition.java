@@ -21,7 +21,7 @@ public enum Condition {
 
     // the publication of the master
     OLD_MASTER(Impact.WRONG_MASTER, "names an old master"),
-    PUBLISH_REJECTED(Impact.DOUBTFUL_MASTER, "has rejected a new master"),
+    PUBLISH_REJECTED(Impact.DOUBTFUL_MASTER, "has had a publish rejected"),
 
     // a replica
     DEAD_REPLICA(Impact.STALE_READS, "has a replica that does not respond"),

@@ -71,7 +71,7 @@ public final class DeliveryCheck {
                 faults.put(store.name(), "lags behind");
             }
         }
-        List<KnownStore> stores = recorder.current().stores();
+        List<KnownStore> stores = recorder.configured();
         return log.catchUp(CATCH_UP_TIMEOUT).handle((index, failure) -> new Report(failure == null, faults, stores));
     }
 
@@ -117,7 +117,7 @@ public final class DeliveryCheck {
      */
     private static boolean isCovered(String node, List<KnownStore> stores, Set<KnownStore.Target> receiving) {
         return stores.isEmpty()
-                ? receiving.stream().anyMatch(target -> target.owner().equals(node))
+                ? receiving.stream().anyMatch(target -> target.location().equals(node))
                 : stores.stream().map(KnownStore::target).allMatch(receiving::contains);
     }
 }

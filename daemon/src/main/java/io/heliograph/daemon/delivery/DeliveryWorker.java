@@ -528,7 +528,7 @@ final class DeliveryWorker {
             }
             health.settled(head);
             acceptedMillis = clock.millis();
-            head.read = null;
+            head.storedValue = null;
             head.delivered = write.set.revision();
             head.settle();
             backlog.remove(head);
@@ -537,6 +537,8 @@ final class DeliveryWorker {
         responded();
         if (result instanceof Fenced fenced) {
             health.fenced(head, fenced.by());
+head.storedValue = null; // the store has a newer master, not an old one
+
             head.settle();
             park(write, PARKED_PAUSE);
         } else if (result instanceof Rejected rejected) {
@@ -641,7 +643,8 @@ final class DeliveryWorker {
     /** Empty if the store holds the newest write set of the cluster. */
     Optional<UnconfirmedMaster> unconfirmed(RegisteredCluster cluster) {
         HeadState head = heads.getOrDefault(cluster.head(), new HeadState(cluster.head()));
-        HostPort read = health.isDown() ? null : addressIn(head.read);
+        // drift is not reported while its first repair is under way
+HostPort read = head.hasFailed || head.delivered != null ? addressIn(head.storedValue) : null;
         if (read == null && head.holds(cluster.revision())) {
             return Optional.empty();
         }
@@ -658,7 +661,9 @@ final class DeliveryWorker {
         return Optional.of(new UnconfirmedMaster(cluster.alias(), delivered(head), read, progress));
     }
 
-    private static @Nullable HostPort addressIn(@Nullable String value) {
+    boolean isRejected(String name) { HeadState head = heads.get(name); return head != null && head.rejection != null; }
+
+private static @Nullable HostPort addressIn(@Nullable String value) {
         try {
             return value == null ? null : HostPort.parse(value);
         } catch (IllegalArgumentException e) {

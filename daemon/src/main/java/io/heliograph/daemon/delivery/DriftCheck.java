@@ -44,7 +44,7 @@ final class DriftCheck {
 
     private static final Logger LOG = LoggerFactory.getLogger(DriftCheck.class);
     private static final int EXAMPLES = 3;
-    private static final int MAX_REFUSED_READS = 1_000;
+    private static final int MAX_REJECTED_READS = 1_000;
     private static final int MAX_ADDRESS_CHARS = 300;
     /** Limit for the set of changed keys; beyond it, all keys count as changed. */
     private static final int MAX_CHANGED_KEYS = 10_000;
@@ -69,12 +69,12 @@ final class DriftCheck {
      * What the scan thread found.
      *
      * @param drift by head, sorted
-     * @param refused see {@link #readRefused}
+     * @param rejected see {@link #readRejected}
      * @param problem why the store could not be compared, empty if it could
      * @param isOutage whether the problem is that the store does not respond at all
      */
     private record ScanResult(
-            Map<String, Drift> drift, Map<String, String> refused, String problem, boolean isOutage) {}
+            Map<String, Drift> drift, Map<String, String> rejected, String problem, boolean isOutage) {}
 
     /**
      * A scan in progress, or finished and not evaluated yet.
@@ -249,19 +249,19 @@ final class DriftCheck {
         try {
             store.adapter().ping();
             isUp = true;
-            return new ScanResult(findDrift(isPartial, delivered), readRefused(), "", false);
+            return new ScanResult(findDrift(isPartial, delivered), readRejected(), "", false);
         } catch (StoreException | RuntimeException | LinkageError | StackOverflowError e) {
             return new ScanResult(Map.of(), Map.of(), String.valueOf(e.getMessage()), !isUp);
         }
     }
 
-    /** Reads what the store holds in place of the masters that it refuses. Returns the head keys' values, by head. */
-    private Map<String, String> readRefused() {
+    /** Reads what the store holds in place of the masters that it rejects. Returns the head keys' values, by head. */
+    private Map<String, String> readRejected() {
         DesiredState desired = store.desired().get();
         Map<String, String> headsByKey = new HashMap<>();
         heads.values().stream()
-                .filter(head -> (head.rejection != null || head.fencedBy != null) && desired.isOfCluster(head.name))
-                .limit(MAX_REFUSED_READS)
+                .filter(head -> head.rejection != null && desired.isOfCluster(head.name))
+                .limit(MAX_REJECTED_READS)
                 .forEach(head -> desired.get(head.name)
                         .flatMap(store::arranged)
                         .ifPresent(set -> headsByKey.put(set.head(), head.name)));
@@ -273,7 +273,7 @@ final class DriftCheck {
                         .forEach(entry -> values.put(headsByKey.getOrDefault(entry.key(), entry.key()), entry.value()));
             }
         } catch (StoreException e) {
-            LOG.debug("Cannot read the masters that store {} refuses: {}", store.name(), e.getMessage());
+            LOG.debug("Cannot read the masters that store {} rejects: {}", store.name(), e.getMessage());
         }
         return values;
     }
@@ -300,7 +300,7 @@ final class DriftCheck {
     }
 
     private ScanReport evaluate(RunningScan scan, ScanResult result) {
-        heads.values().stream().filter(HeadState::isRefused).forEach(head -> head.read = result.refused.get(head.name));
+        heads.values().stream().filter(head -> result.rejected.containsKey(head.name)).forEach(head -> head.storedValue = result.rejected.get(head.name));
         if (!result.problem.isEmpty()) {
             if (problem.isEmpty()) {
                 LOG.warn("Drift check of store {} failed: {}", store.name(), result.problem);
@@ -396,9 +396,8 @@ final class DriftCheck {
         compared.forEach(head -> {
             Drift now = drift.get(head);
             head.drift = now == null ? null : now.description();
-            if (!head.isRefused()) {
-                head.read = now == null || isToBeRepaired(head, now)
-                        ? null
+            if (!head.hasFailed) {
+                head.storedValue = now == null ? null
                         : now.headValue().orElse(null);
             }
         });

@@ -30,8 +30,8 @@ final class HeadState {
     /** Why the store cannot publish this master; null if it can. That is no fault of the store. */
     volatile StoreResult.@Nullable Unpublishable unpublishable;
 
-    /** The value of the head key, as a drift check has read it after a refusal or a drift; otherwise null. */
-    volatile @Nullable String read;
+    /** The value of the head key, as a drift check has read it after a rejection or a drift; otherwise null. */
+    volatile @Nullable String storedValue;
 
     /** Whether the last attempt to write this head has failed. */
     volatile boolean hasFailed;

@@ -121,7 +121,7 @@ public record ClusterReport(
         Remedy remedy =
                 Remedy.of("Ask your failover tool which server is the master. If that is not " + master.address()
                         + ", publish it without a generation. Otherwise, end this warning with heliograph acknowledge "
-                        + alias + ".");
+                        + alias + ", which also ends a cooldown.");
         return ActiveCondition.of(
                         Condition.PUBLISH_REJECTED,
                         (publish.by().isEmpty() ? "a caller" : "the caller " + publish.by()) + " tried to publish "

@@ -1,5 +1,7 @@
 package io.heliograph.daemon.health;
 
+import io.heliograph.daemon.delivery.StoreRecorder;
+import io.heliograph.fsm.KnownStores;
 import io.heliograph.command.Command;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.KnownStore;
@@ -61,7 +63,7 @@ public final class HealthCollector {
             Configuration configuration,
             ReplicatedLog log,
             StateMachine machine,
-            Delivery delivery,
+            Delivery delivery, StoreRecorder recorder,
             BooleanSupplier caughtUp,
             Supplier<List<ActiveCondition>> conditions) {}
 
@@ -71,7 +73,7 @@ public final class HealthCollector {
             MemberStatus.Node status,
             List<ActiveCondition> conditions,
             NodeHealth.Backlogs backlogs,
-            List<String> leaderSettings) {}
+            List<String> leaderSettings, List<KnownStore> stores) {}
 
     /** The result of one query to all members. */
     private record Survey(long startedNanos, List<NodeHealth> nodes, NamedMasters masters) {}
@@ -87,7 +89,7 @@ public final class HealthCollector {
     private final NavigableMap<Long, Revision> appliedByNanos = new TreeMap<>();
 
     private volatile Survey latest = new Survey(
-            System.nanoTime(), List.of(), new NamedMasters(List.of(), new NamedMasters.Cutoff(0, Revision.NONE)));
+            System.nanoTime(), List.of(), new NamedMasters(List.of(), new NamedMasters.Cutoff(0, Revision.NONE, Revision.NONE)));
 
     public HealthCollector(Sources node, LiveController controller) {
         this.node = node;
@@ -162,19 +164,19 @@ public final class HealthCollector {
     /** Notes what this node has applied now, and returns the cutoff for a query that begins now. */
     private synchronized NamedMasters.Cutoff advanceCutoff() {
         long now = System.nanoTime();
-        appliedByNanos.put(now, node.machine().state().lastRevision());
+        Revision applied = node.machine().state().lastRevision(); appliedByNanos.put(now, applied);
         Map.Entry<Long, Revision> overdue = appliedByNanos.floorEntry(now - NamedMasters.GRACE.toNanos());
         if (overdue != null) {
             appliedByNanos.headMap(overdue.getKey()).clear();
         }
         return new NamedMasters.Cutoff(
                 System.currentTimeMillis() - NamedMasters.GRACE.toMillis(),
-                overdue == null ? Revision.NONE : overdue.getValue());
+                overdue == null ? Revision.NONE : overdue.getValue(), applied);
     }
 
     private Response respond(Request request) {
         ReplicatedState state = node.machine().state();
-        // in this order: a master that was applied, and later was not unconfirmed, has been delivered
+        // read first, so that it includes no change that the lists of unconfirmed masters have yet to see
         Revision applied = state.lastRevision();
         NodeHealth.Backlogs backlogs = new NodeHealth.Backlogs(
                 applied, node.delivery().unconfirmed(state.clusters().all()));
@@ -182,10 +184,9 @@ public final class HealthCollector {
                 ownStatus(request.omitsDigest ? "" : node.machine().digest()),
                 ownConditions(),
                 backlogs,
-                leaderSettings());
-    }
+                leaderSettings(), node.recorder().current()); }
 
-    private List<String> leaderSettings() {
+private List<String> leaderSettings() {
         Configuration.Hooks hooks = node.configuration().hooks();
         Configuration.Notifications notifications = node.configuration().notifications();
         Map<String, Boolean> isSet = Map.of(
@@ -213,26 +214,15 @@ public final class HealthCollector {
 
     private NodeHealth healthOf(Response response) {
         MemberStatus.Node status = response.status();
-        // a node without a quorum cannot record its stores
-        Command.RecordStores configured = new Command.RecordStores(
-                status.id(),
-                status.stores().stream()
-                        .filter(store -> !store.name().equals(Configuration.INTERNAL_STORE))
-                        .map(store -> new KnownStore(
-                                status.id(),
-                                status.dataCentre(),
-                                store.name(),
-                                store.type(),
-                                store.standbyFor(),
-                                Revision.NONE,
-                                false))
-                        .toList());
+        // a node without a quorum cannot record its stores, and a starting node has yet to read their records
+KnownStores recorded = node.machine().state().stores();
+KnownStores stores = status.delivering() ? recorded.after(new Command.RecordStores(status.id(), response.stores())) : recorded;
         // this node has responded to itself before the comparison of the states ended
         boolean isOwn = status.id().equals(node.configuration().node().id());
         return new NodeHealth(
                 status,
                 isOwn ? ownConditions() : response.conditions(),
-                node.machine().state().stores().after(configured).of(status.id()),
+                stores.of(status.id()),
                 response.backlogs(),
                 response.leaderSettings());
     }

@@ -49,9 +49,11 @@ final class NamedMasters {
      * The moment {@link #GRACE} before the nodes were queried. Earlier changes are overdue.
      *
      * @param millis by the wall clock, in milliseconds since 1970
-     * @param applied what this node had applied by then. It covers a change whose proposer's clock was ahead
+     * @param applied what this node had applied by then. Those changes are overdue even if
+     *     the proposer's clock was ahead
+     * @param appliedAtQuery later changes are never overdue, because the responses can say nothing about them
      */
-    record Cutoff(long millis, Revision applied) {}
+    record Cutoff(long millis, Revision applied, Revision appliedAtQuery) {}
 
     /**
      * One node's view of one store.
@@ -70,7 +72,7 @@ final class NamedMasters {
         Revision held(String alias) {
             UnconfirmedMaster pending = unconfirmed.get(alias);
             Revision reported = pending == null ? applied : pending.held();
-            return reported.isNewerThan(store.confirmed()) ? reported : store.confirmed();
+            return reported.isNewerThan(store.held(alias)) ? reported : store.held(alias);
         }
     }
 
@@ -85,8 +87,8 @@ final class NamedMasters {
                 nodes.stream().collect(Collectors.toMap(NodeHealth::id, NodeHealth::dataCentre));
         for (NodeHealth node : nodes) {
             for (KnownStore store : node.externalStores()) {
-                String owner = store.target().owner();
-                add(dataCentres.getOrDefault(owner, owner), node, store);
+                String location = store.target().location();
+                add(dataCentres.getOrDefault(location, location), node, store);
             }
         }
         for (NodeHealth node : nodes) {
@@ -98,10 +100,7 @@ final class NamedMasters {
                                 node.id(),
                                 node.dataCentre(),
                                 Configuration.INTERNAL_STORE,
-                                "",
-                                null,
-                                Revision.NONE,
-                                false));
+                                "", null));
             }
         }
     }
@@ -152,7 +151,7 @@ final class NamedMasters {
         private final RegisteredCluster cluster;
         private final ReplicatedState state;
         private final Revision held;
-        private final @Nullable HostPort read;
+        private final boolean isUp; private final @Nullable HostPort read; private final Evidence evidenceOfRead;
         private final @Nullable Progress progress;
 
         Comparison(String dataCentre, Writer writer, RegisteredCluster cluster, ReplicatedState state) {
@@ -162,7 +161,11 @@ final class NamedMasters {
             this.cluster = cluster;
             this.state = state;
             this.held = writer.held(cluster.alias());
-            this.read = pending == null ? null : pending.read();
+            KnownStore.Lapse lapse = writer.store.lapses().get(cluster.alias());
+HostPort reported = pending == null ? null : pending.read();
+this.isUp = writer.status != null && writer.status.state() != StoreStatus.State.DOWN;
+this.read = reported == null && lapse != null ? lapse.read() : reported;
+this.evidenceOfRead = reported != null && isUp ? Evidence.READ : Evidence.LAST_KNOWN;
             this.progress = pending == null ? null : pending.progress();
         }
 
@@ -170,26 +173,26 @@ final class NamedMasters {
             MemberStatus.Store status = writer.status;
             HostPort master = cluster.master().address();
             Tenure.FormerMaster former = cluster.formerMaster();
-            boolean isUp = status != null && status.state() != StoreStatus.State.DOWN;
-            Evidence ofHeld = isUp && progress != Progress.STALLED ? Evidence.CONFIRMED : Evidence.LAST_KNOWN;
+            
+            Evidence evidenceOfHeld = isUp && progress != Progress.STALLED ? Evidence.CONFIRMED : Evidence.LAST_KNOWN;
             boolean isEmpty = (status != null && status.lastError().equals(StoreStatus.BLANKED))
                     || progress == Progress.UNPUBLISHABLE
                     || (state.isBlank(cluster) && !cluster.revision().isNewerThan(held));
 
             if (status == null && writer.store.name().equals(Configuration.INTERNAL_STORE)) {
                 return named(State.UNKNOWN, null, Evidence.UNKNOWN, null);
-            } else if (master.equals(read)) {
-                return named(State.CURRENT, master, Evidence.READ, null);
+            } else if (master.equals(read) && evidenceOfRead == Evidence.READ) {
+                return named(State.CURRENT, master, evidenceOfRead, null);
             } else if (isEmpty && read == null) {
-                return named(State.NONE, null, ofHeld, null);
+                return named(State.NONE, null, evidenceOfHeld, null);
             } else if (former != null && cluster.tenure().since().isNewerThan(held)) {
                 return afterMissedChange(former);
-            } else if (read != null) {
-                return named(wasMaster(read) ? State.OLD : State.PENDING, read, Evidence.READ, null);
+            } else if (read != null && !read.equals(cluster.master().address())) {
+                return named(wasMaster(read) ? State.OLD : State.PENDING, read, evidenceOfRead, null);
             }
             return cluster.tenure().since().isNewerThan(held)
                     ? named(State.PENDING, null, Evidence.UNKNOWN, null)
-                    : named(State.CURRENT, master, ofHeld, null);
+                    : named(State.CURRENT, master, evidenceOfHeld, null);
         }
 
         private NamedMaster afterMissedChange(Tenure.FormerMaster former) {
@@ -204,16 +207,16 @@ final class NamedMasters {
                     .map(MasterChange::revision)
                     .orElse(cluster.tenure().since());
             long millis = firstMissed.map(MasterChange::decidedAt).orElse(former.replacedAt());
-            boolean isOverdue = millis < cutoff.millis || !revision.isNewerThan(cutoff.applied);
+            boolean isOverdue = (millis < cutoff.millis && !revision.isNewerThan(cutoff.appliedAtQuery)) || !revision.isNewerThan(cutoff.applied);
             State result = isOverdue && progress != Progress.QUEUED ? State.OLD : State.PENDING;
             Instant since = Instant.ofEpochMilli(millis);
 
-            if (read != null) {
-                return named(result, read, Evidence.READ, since);
+            if (read != null && !read.equals(cluster.master().address())) {
+                return named(result, read, evidenceOfRead, since);
             } else if (!former.since().isNewerThan(held)) {
                 return named(result, former.address(), Evidence.LAST_KNOWN, since);
             }
-            // if the master has changed back, the store may have accepted the one in between without confirming it
+            // after a change from db1 to db2 and back, the store may have accepted db2 without confirming it
             return firstMissed
                     .filter(change -> isHistoryComplete
                             && !held.equals(Revision.NONE)

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  *
  * @param ownConditions what the node has found in its state, its files, its name resolution, its notifications and its
  *     probes
- * @param externalStores those that it has, and those that the log remembers
+ * @param externalStores the configured stores, and the missing stores that the log remembers
  * @param leaderSettings the keys of the hooks and notifications that it has set; empty if it does not respond
  */
 public record NodeHealth(
@@ -34,7 +34,7 @@ public record NodeHealth(
     /**
      * The masters that a node's stores have not confirmed.
      *
-     * @param applied the stores hold all other masters up to this revision
+     * @param applied up to this revision, a store holds each master that is not in its list
      */
     public record Backlogs(Revision applied, Map<String, List<UnconfirmedMaster>> byStore) {
         static final Backlogs UNKNOWN = new Backlogs(Revision.NONE, Map.of());

@@ -24,9 +24,9 @@ public record Problem(Subject subject, ActiveCondition condition, List<Problem> 
 
     /** One sentence without a full stop, such as {@code orders has no working master}. */
     public String title() {
-        boolean isOfDataCentre = is(Condition.OLD_MASTER) && subject.type() == Subject.Type.CLUSTER;
+        boolean isStaleCluster = is(Condition.OLD_MASTER) && subject.type() == Subject.Type.CLUSTER;
         return subject
-                + (isOfDataCentre ? " has a data centre that " : " ")
+                + (isStaleCluster ? " has a data centre that " : " ")
                 + condition.kind().title();
     }
 

@@ -57,12 +57,12 @@ record StaleDataCentre(String name, Map<String, NamedMaster> clusters, List<Prob
         local.forEach(id -> writers.add(Subject.node(id)));
         nodes.stream()
                 .flatMap(node -> node.externalStores().stream())
-                .filter(store -> store.target().owner().equals(name)
-                        || local.contains(store.target().owner()))
+                .filter(store -> store.target().location().equals(name)
+                        || local.contains(store.target().location()))
                 .forEach(store -> writers.add(Subject.store(store.node(), store.name())));
         clusters.values().forEach(old -> writers.add(Subject.store(old.node(), old.store())));
         List<Problem> causes = problems.stream()
-                .filter(each -> CAUSES.contains(each.condition().kind()) && writers.contains(each.subject()))
+                .filter(each -> isCause(each) && writers.contains(each.subject()))
                 .toList();
         problems.removeAll(causes);
 
@@ -73,7 +73,10 @@ record StaleDataCentre(String name, Map<String, NamedMaster> clusters, List<Prob
                         .toList());
     }
 
-    private ActiveCondition condition(List<Problem> causes) {
+    /** Drift is a cause. A store that another group has taken over is critical by itself. */
+private static boolean isCause(Problem problem) { return CAUSES.contains(problem.condition().kind()) || (problem.is(Condition.STORE_CONFLICT) && problem.severity() == Condition.Severity.WARNING); }
+
+private ActiveCondition condition(List<Problem> causes) {
         List<String> facts = ofClusters.stream()
                 .limit(MAX_EXAMPLES)
                 .flatMap(each -> each.condition().facts().stream())

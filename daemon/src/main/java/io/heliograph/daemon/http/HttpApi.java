@@ -79,7 +79,7 @@ public final class HttpApi {
                         node.configuration(),
                         node.log(),
                         node.machine(),
-                        node.delivery(),
+                        node.delivery(), node.recorder(),
                         node.caughtUp(),
                         node.warnings()),
                 controller);

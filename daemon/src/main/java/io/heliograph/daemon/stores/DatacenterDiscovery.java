@@ -1,5 +1,6 @@
 package io.heliograph.daemon.stores;
 
+import io.heliograph.daemon.delivery.Placeholder;
 import io.heliograph.kv.Limits;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
@@ -132,7 +133,7 @@ final class DatacenterDiscovery implements AutoCloseable {
     }
 
     /** Represents the datacenters until they are discovered. */
-    private final class PlaceholderStore implements StoreAdapter {
+    private final class PlaceholderStore implements Placeholder {
 
         @Override
         public void writeAs(Owner owner) {

@@ -256,16 +256,11 @@ class StaleDataCentreIT {
         return centres.group.cli(arguments).stdout().replaceAll("\\s+", " ");
     }
 
-    /** Also waits until the log has stopped growing, because the nodes then have recorded the deliveries. */
+    /** Also waits until the nodes have recorded the deliveries. */
     private static String publishEverywhere(int clusters) {
         centres.group.awaitLeader();
         String master = publish(clusters);
-        AtomicLong index = new AtomicLong();
-        await().atMost(TIMEOUT).during(Duration.ofSeconds(2)).until(() -> {
-            long applied = dc3().requireStatus().path("lastApplied").asLong();
-            return index.getAndSet(applied) == applied
-                    && dc3().store("consul").path("pending").asInt() == 0;
-        });
+        soon(() -> assertThat(centres.consul("dc3").list("mysql/master/").values()).filteredOn(master::equals).hasSize(clusters)); centres.group.awaitIdleLog();
         return master;
     }
 

@@ -84,7 +84,8 @@ class StoreRecoveryIT {
         publish("billing", OLD);
         awaitInEtcd("billing", OLD, SOON);
         awaitStatus("All is well");
-        group.node("dc3").kill9();
+        group.node("dc3").terminate(); // a kill could precede the record of the delivery
+
         try {
             publish("billing", NEW);
             awaitStatus("CRITICAL: dc3 names an old master", OLD + " for billing", "The master is " + NEW);

@@ -43,7 +43,7 @@ final class DeliveryWait {
     private final Map<String, Revision> heads;
     private final String self;
     private final List<GroupMember> members;
-    private final KnownStores knownStores;
+    private final KnownStores recordedStores;
     private final MemberQuery query;
     private final Executor executor;
     private final long deadline;
@@ -65,7 +65,7 @@ final class DeliveryWait {
             Map<String, Revision> heads,
             String self,
             List<GroupMember> group,
-            KnownStores knownStores,
+            KnownStores recordedStores,
             MemberQuery query,
             Executor executor) {
         this.options = options;
@@ -74,7 +74,7 @@ final class DeliveryWait {
         this.members = options.level() == Level.LOCAL
                 ? group.stream().filter(member -> member.id().equals(self)).toList()
                 : group;
-        this.knownStores = knownStores;
+        this.recordedStores = recordedStores;
         this.query = query;
         this.executor = executor;
         this.deadline = System.nanoTime() + options.timeout().toNanos();
@@ -200,7 +200,7 @@ final class DeliveryWait {
         known.forEach((node, reported) -> {
             Map<String, Boolean> stores = new LinkedHashMap<>(reported);
             if (options.level() == Level.ALL) {
-                knownStores.of(node).stream()
+                recordedStores.of(node).stream()
                         .filter(store -> !isConfigured(store))
                         .forEach(store -> stores.merge(store.name(), isDeliveredByStandby(store), Boolean::logicalAnd));
             }
@@ -209,16 +209,16 @@ final class DeliveryWait {
         return all;
     }
 
-    /** The node's response is newer than the log, but does not show that another type of store has taken the name. */
+    /** Whether the node's response lists this store, and not a store of another type that has taken its name. */
     private synchronized boolean isConfigured(KnownStore store) {
         boolean isReplaced = store.isMissing()
-                && knownStores.of(store.node()).stream()
+                && recordedStores.of(store.node()).stream()
                         .anyMatch(other -> !other.isMissing() && other.name().equals(store.name()));
         return !isReplaced && known.getOrDefault(store.node(), Map.of()).containsKey(store.name());
     }
 
     private synchronized boolean isDeliveredByStandby(KnownStore missing) {
-        return knownStores.all().stream()
+        return recordedStores.all().stream()
                 .filter(other -> other.target().equals(missing.target()) && isConfigured(other))
                 .anyMatch(other -> known.getOrDefault(other.node(), Map.of()).getOrDefault(other.name(), false));
     }

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.http.write;
 
+import io.heliograph.daemon.delivery.StoreRecorder;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.delivery.Delivery;
@@ -28,7 +29,7 @@ public record LocalNode(
         Configuration configuration,
         ReplicatedLog log,
         StateMachine machine,
-        Delivery delivery,
+        Delivery delivery, StoreRecorder recorder,
         BooleanSupplier caughtUp,
         Supplier<List<ActiveCondition>> warnings) {
 

@@ -185,7 +185,7 @@ class OpenApiTest {
             call(node, "PUT", "/v1/epoch", "{'atLeast':2}", 200);
             call(node, "POST", "/v1/members", "{'id':'dc9','raft':'h:1','http':'http://h:2'}", 200);
             node.commit(new Command.RecordStores(
-                    "dc2", List.of(new KnownStore("dc2", "dc2", "consul", "consul", null, Revision.NONE, true))));
+                    "dc2", List.of(new KnownStore("dc2", "dc2", "consul", "consul", null).asMissing())));
             call(node, "PUT", "/v1/members/dc2", "{'raft':'h:3','http':'http://h:4'}", 200);
             call(node, "DELETE", "/v1/members/dc2/stores/consul", "", 200);
             call(node, "POST", "/v1/leader", "{'to':'dc2'}", 200);

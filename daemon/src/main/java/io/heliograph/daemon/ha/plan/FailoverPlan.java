@@ -175,7 +175,7 @@ public final class FailoverPlan {
         GtidSet lost = situation.isMasterStillWriting()
                 ? GtidSet.NONE
                 : seenTransactions().subtract(promoted.retrieved());
-        if (Durability.mayHaveReusedGtids(cluster)) {
+        if (Durability.wasWritableAfterLoss(cluster)) {
             return new Loss(Loss.Kind.UNKNOWN, null, lost, caveats(candidate));
         } else if (isProvenBySemiSyncSet() || (isMasterIntactAndReadOnly() && lost.isEmpty())) {
             return new Loss(Loss.Kind.NONE, 0L, lost, caveats(candidate));

@@ -216,7 +216,7 @@ public final class Verdicts {
         }
         // The old master does not say at which GTID its new writes began.
         GtidSet reused = view.get(candidate).server().allTransactions().of(divergence.idOf(old));
-        return Durability.mayHaveReusedGtids(cluster)
+        return Durability.wasWritableAfterLoss(cluster)
                 ? next.with(old, its -> Divergence.withSuspect(its, reused))
                 : next;
     }

@@ -38,15 +38,15 @@ public final class Durability {
         return !cluster.roles().master().isDurable()
                 || (!hasRecordedSettings(cluster)
                         && new Prerequisites(cluster, view).rulesOut(Prerequisite.Use.RESUMPTION, master))
-                || status.truncatesAfterCrash()
+                || status.truncatesAfterCrash() || wasWritableAfterLoss(cluster)
                 || holderOfLostCommits(cluster, view).isPresent();
     }
 
     /** Whether the master has restarted, and may lack transactions that it had sent, even unacknowledged ones. */
     public static boolean mayReuseGtids(RegisteredCluster cluster, ClusterView view) {
         ProbeResult master = view.get(cluster.master().address());
-        return hasRecordedSettings(cluster)
-                && hasRestarted(cluster, view)
+        if (!hasRecordedSettings(cluster)) { return hasRestartedWritable(cluster, view) && mayHaveLostCommits(cluster, view); }
+return hasRestarted(cluster, view)
                 && (mayHaveLostCommits(cluster, view)
                         || !master.server().hasLogged(master.history().written().originated()));
     }
@@ -55,7 +55,7 @@ public final class Durability {
      * Whether the log shows that the master {@link #hasRestartedWritable} after a possible loss. It can then have
      * acknowledged writes that a comparison of GTIDs does not find.
      */
-    public static boolean mayHaveReusedGtids(RegisteredCluster cluster) {
+    public static boolean wasWritableAfterLoss(RegisteredCluster cluster) {
         LostCommits lost = cluster.roles().master().lostCommits();
         return lost != null && lost.possibleHolders().contains(cluster.master().address());
     }
@@ -114,7 +114,7 @@ public final class Durability {
         }
         boolean hasRestartedReadOnly = hasRestarted(cluster, view) && !status.isWritable();
         return view.reachable().stream()
-                // otherwise, a connected replica only seems to be ahead, because the master's status is older
+                // a connected replica can seem ahead of a master that has just written, because that status is older
                 .filter(server -> hasRestartedReadOnly || !master.equals(Replicas.topOf(server, view)))
                 .filter(server -> {
                     ServerStatus replica = view.get(server).server();

@@ -215,7 +215,10 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
-    public List<String> testChannelOptions() {
+public boolean canRemoveChannel() { return true; }
+
+@Override
+public List<String> testChannelOptions() {
         return firstSourceOptions();
     }
 

@@ -286,8 +286,11 @@ abstract class ProtectionContract {
         eventually("no condition", () -> assertThat(conditions()).isEmpty());
     }
 
-    @Test
-    void when_the_replication_password_is_changed_on_the_servers_only_then_readiness_says_so() throws Exception {
+    /** False where the test of the login could crash the master. */
+boolean testsReplicationLogin() { return true; }
+
+@Test
+void when_the_replication_password_is_changed_on_the_servers_only_then_readiness_says_so() throws Exception {
         start();
 
         String alter = "alter user " + RelayedServers.REPLICATION_USER + "@'%' identified by ";
@@ -316,13 +319,12 @@ abstract class ProtectionContract {
                     "--ssl-cert=" + files.resolve("node.pem"),
                     "--ssl-key=" + files.resolve("node.key"));
             servers.run(1, "alter user " + RelayedServers.REPLICATION_USER + "@'%' require ssl");
-            changeSourceOfReplicas("%1$s_ssl = 0");
-            assertThat(node.post(CLUSTER + "/switchover", Map.of("dryRun", true))
+            if (testsReplicationLogin()) { changeSourceOfReplicas("%1$s_ssl = 0"); assertThat(node.post(CLUSTER + "/switchover", Map.of("dryRun", true))
                             .orThrow()
                             .path("blockers")
                             .toString())
                     .contains("requires TLS")
-                    .doesNotContain("Access denied");
+                    .doesNotContain("Access denied"); }
             changeSourceOfReplicas("%1$s_ssl = 1, %1$s_ssl_verify_server_cert = 1, %1$s_ssl_ca = '" + ca + "'");
 
             heliograph("switchover orders --candidate " + servers.address(2));

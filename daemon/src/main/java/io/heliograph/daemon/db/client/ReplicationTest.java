@@ -3,7 +3,7 @@ package io.heliograph.daemon.db.client;
 /**
  * Whether one server could replicate from another.
  *
- * @param message what went wrong, as one line that begins with the replica's address; empty for {@link Result#OK}
+ * @param message what went wrong, as one line that begins with the replica's address; empty if {@link #isOk}
  */
 public record ReplicationTest(Result result, String message) {
 
@@ -12,7 +12,9 @@ public record ReplicationTest(Result result, String message) {
     /** How far the receiver got. */
     public enum Result {
         OK,
-        /** The source did not respond, or had no free connection. This says nothing about the login. */
+/** The test could crash the server, so it has not run. */
+SKIPPED,
+/** The source did not respond, or had no free connection. This says nothing about the login. */
         NO_CONNECTION,
         /** The source has no such account, or the password is wrong (error 1045). */
         ACCESS_DENIED,
@@ -20,7 +22,7 @@ public record ReplicationTest(Result result, String message) {
         REFUSED
     }
 
-    public boolean isOk() {
-        return result == Result.OK;
+    /** Whether the test has found no fault. */
+public boolean isOk() { return result == Result.OK || result == Result.SKIPPED;
     }
 }

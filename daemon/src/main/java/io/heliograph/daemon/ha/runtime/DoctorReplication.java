@@ -46,7 +46,8 @@ final class DoctorReplication {
         boolean isInUse = exam.queryMaster(connections, admin -> () -> admin.hasReplicaWithUser(login.user()))
                 .orElse(false);
         Outcome<ReplicationTest> test = testReplication();
-        List<Account> accounts = new ArrayList<>();
+        boolean isSkipped = test.result().filter(result -> result.result() == ReplicationTest.Result.SKIPPED).isPresent();
+List<Account> accounts = new ArrayList<>();
         clientAddresses().forEach((server, addresses) -> {
             if (addresses.isEmpty()) {
                 exam.add(server, Need.SWITCHOVER, State.UNKNOWN, "its host name cannot be resolved");
@@ -55,7 +56,7 @@ final class DoctorReplication {
             for (String address : addresses) {
                 Account account = exam.account(node, User.REPLICATION, login.user(), address, false, REPLICATION);
                 accounts.add(account);
-                checkReplicationAccount(server, account, server.equals(exam.master) ? test : null, isInUse);
+                checkReplicationAccount(server, account, server.equals(exam.master) && !isSkipped ? test : null, isInUse);
             }
         });
         // a denial is listed unless a missing account explains it
@@ -79,7 +80,7 @@ final class DoctorReplication {
     }
 
     /**
-     * @param test the result of {@link #testReplication}; null for a replica
+     * @param test the result of {@link #testReplication}; null for a replica, and if the test was skipped
      * @param isInUse whether replicas log in as this user; a new account could then hide theirs, so it must be
      *     known to be missing
      */

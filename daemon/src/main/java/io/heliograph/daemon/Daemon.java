@@ -101,13 +101,13 @@ public final class Daemon implements AutoCloseable {
 
     private final LocalNode node;
     private final ApiServer server;
-    
+
     private final OpenParts parts;
 
     private Daemon(LocalNode node, ApiServer server, OpenParts parts) {
         this.node = node;
         this.server = server;
-        
+
         this.parts = parts;
     }
 
@@ -220,7 +220,9 @@ public final class Daemon implements AutoCloseable {
                 configuration,
                 log,
                 machine,
-                delivery, recorder, delivery::isOpen,
+                delivery,
+                recorder,
+                delivery::isOpen,
                 () -> warnings(newer, check, notifier, writes, controller));
         registerMetrics(node, controller, metrics);
         metrics.watchRejectedLogins(authenticator::rejectedLogins);
@@ -489,7 +491,7 @@ public final class Daemon implements AutoCloseable {
     /** Transfers leadership if this node leads, completes the requests in progress, then stops. Takes a few seconds. */
     @Override
     public void close() {
-        
+
         if (node.log().status().isLeader() && node.log().members().size() > 1) {
             node.log()
                     .transferLeadership()
@@ -501,7 +503,9 @@ public final class Daemon implements AutoCloseable {
                     })
                     .join();
         }
-        server.drain(node.configuration().http().requestTimeout()); node.recorder().recordChanges(); parts.close();
+        server.drain(node.configuration().http().requestTimeout());
+        node.recorder().recordChanges();
+        parts.close();
     }
 
     /** The parts that were opened. */

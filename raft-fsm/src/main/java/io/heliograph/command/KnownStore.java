@@ -1,10 +1,10 @@
 package io.heliograph.command;
 
-import java.util.Map;
-import java.util.TreeMap;
+import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.Collections;
-import io.heliograph.kv.Revision;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,20 +22,26 @@ public record KnownStore(
         String name,
         String type,
         @Nullable String standbyFor,
-        Revision confirmed, Map<String, Lapse> lapses, boolean isMissing) {
+        Revision confirmed,
+        Map<String, Lapse> lapses,
+        boolean isMissing) {
 
-public KnownStore { lapses = Collections.unmodifiableMap(new TreeMap<>(lapses)); }
+    public KnownStore {
+        lapses = Collections.unmodifiableMap(new TreeMap<>(lapses));
+    }
 
-/** A store that has confirmed nothing. */
-public KnownStore(String node, String dataCentre, String name, String type, @Nullable String standbyFor) { this(node, dataCentre, name, type, standbyFor, Revision.NONE, Map.of(), false); }
+    /** A store that has confirmed nothing. */
+    public KnownStore(String node, String dataCentre, String name, String type, @Nullable String standbyFor) {
+        this(node, dataCentre, name, type, standbyFor, Revision.NONE, Map.of(), false);
+    }
 
-/**
- * A cluster whose master the store has rejected, or has lost again.
- *
- * @param held the newest revision of the cluster that the store has accepted
- * @param read the address that was last read from the head key; null for none
- */
-public record Lapse(Revision held, @Nullable HostPort read) {}
+    /**
+     * A cluster whose master the store has rejected, or has lost again.
+     *
+     * @param held the newest revision of the cluster that the store has accepted
+     * @param read the address that was last read from the head key; null for none
+     */
+    public record Lapse(Revision held, @Nullable HostPort read) {}
 
     /**
      * Identifies a store among all the nodes that write it.
@@ -48,7 +54,8 @@ public record Lapse(Revision held, @Nullable HostPort read) {}
     public Target target() {
         String path = standbyFor == null ? path() : standbyFor;
         int slash = path.indexOf('/');
-        int at = path.indexOf('@'); return at >= 0
+        int at = path.indexOf('@');
+        return at >= 0
                 ? new Target(path.substring(at + 1), path.substring(slash + 1, at), type)
                 : new Target(path.substring(0, slash), path.substring(slash + 1), type);
     }
@@ -63,9 +70,16 @@ public record Lapse(Revision held, @Nullable HostPort read) {}
     }
 
     /** The newest revision of a cluster that the store is known to have accepted. */
-public Revision held(String alias) { Lapse lapse = lapses.get(alias); return lapse == null ? confirmed : lapse.held(); }
+    public Revision held(String alias) {
+        Lapse lapse = lapses.get(alias);
+        return lapse == null ? confirmed : lapse.held();
+    }
 
-public KnownStore withConfirmed(Revision next, Map<String, Lapse> except) { return new KnownStore(node, dataCentre, name, type, standbyFor, next, except, isMissing); }
+    public KnownStore withConfirmed(Revision next, Map<String, Lapse> except) {
+        return new KnownStore(node, dataCentre, name, type, standbyFor, next, except, isMissing);
+    }
 
-public KnownStore asMissing() { return new KnownStore(node, dataCentre, name, type, standbyFor, confirmed, lapses, true); }
+    public KnownStore asMissing() {
+        return new KnownStore(node, dataCentre, name, type, standbyFor, confirmed, lapses, true);
+    }
 }

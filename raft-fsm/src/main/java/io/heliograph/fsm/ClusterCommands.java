@@ -183,10 +183,13 @@ final class ClusterCommands {
             Publisher.publish(now, cluster.withRevision(revision), command.decidedAt(), heads);
         }
         now.clusters().remove(command.from());
-Tenure takeover = Publisher.tenureOfNewAlias(now, command.prefix() + "/" + command.to(), cluster.master().address(), revision, command.decidedAt());
+        Tenure takeover = Publisher.tenureOfNewAlias(
+                now, command.prefix() + "/" + command.to(), cluster.master().address(), revision, command.decidedAt());
         WriteSet set = Publisher.publish(
                 now,
-                cluster.published(command.to(), command.prefix(), cluster.master(), revision).withTenure(takeover.former() == null ? cluster.tenure() : takeover).withWithdrawn(false),
+                cluster.published(command.to(), command.prefix(), cluster.master(), revision)
+                        .withTenure(takeover.former() == null ? cluster.tenure() : takeover)
+                        .withWithdrawn(false),
                 command.decidedAt(),
                 heads);
         // a removed cluster may have had this alias: its newer master in a store is not this cluster's

@@ -93,7 +93,13 @@ final class Publisher {
                 reparent,
                 known.map(RegisteredCluster::restrictions).orElse(FailoverRestrictions.NONE),
                 false,
-                known.map(old -> tenureAfter(old, command, revision)).orElseGet(() -> tenureOfNewAlias(now, command.prefix() + "/" + command.alias(), command.master().address(), revision, command.decidedAt())));
+                known.map(old -> tenureAfter(old, command, revision))
+                        .orElseGet(() -> tenureOfNewAlias(
+                                now,
+                                command.prefix() + "/" + command.alias(),
+                                command.master().address(),
+                                revision,
+                                command.decidedAt())));
         if (isChange) {
             // A reparent replaces this by the state that its leader has computed.
 
@@ -129,16 +135,21 @@ final class Publisher {
     }
 
     /** The stores may still have the keys of a removed cluster with this alias. Its master is the former master. */
-static Tenure tenureOfNewAlias(ReplicatedState now, String head, HostPort master, Revision revision, long decidedAt) {
-Tenure.FormerMaster former = now.desired().get(head)
-// a plain entry has only one key
-.filter(set -> !set.isDeletion() && !set.isBlank() && set.entries().size() > 1)
-.map(set -> new Tenure.FormerMaster(HostPort.parse(set.entries().get(0).value()), set.revision(), decidedAt))
-.filter(each -> !each.address().equals(master)).orElse(null);
-return new Tenure(revision, former, null);
-}
+    static Tenure tenureOfNewAlias(
+            ReplicatedState now, String head, HostPort master, Revision revision, long decidedAt) {
+        Tenure.FormerMaster former = now.desired()
+                .get(head)
+                // a plain entry has only one key
+                .filter(set ->
+                        !set.isDeletion() && !set.isBlank() && set.entries().size() > 1)
+                .map(set -> new Tenure.FormerMaster(
+                        HostPort.parse(set.entries().get(0).value()), set.revision(), decidedAt))
+                .filter(each -> !each.address().equals(master))
+                .orElse(null);
+        return new Tenure(revision, former, null);
+    }
 
-private static Tenure tenureAfter(RegisteredCluster old, SetMaster command, Revision revision) {
+    private static Tenure tenureAfter(RegisteredCluster old, SetMaster command, Revision revision) {
         HostPort address = old.master().address();
         Revision since = old.tenure().since();
         return address.equals(command.master().address())

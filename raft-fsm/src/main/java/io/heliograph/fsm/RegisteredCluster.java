@@ -260,9 +260,11 @@ public record RegisteredCluster(
                 tenure);
     }
 
-    RegisteredCluster withRejectedPublish(Tenure.@Nullable RejectedPublish next) { return withTenure(new Tenure(tenure.since(), tenure.former(), next)); }
+    RegisteredCluster withRejectedPublish(Tenure.@Nullable RejectedPublish next) {
+        return withTenure(new Tenure(tenure.since(), tenure.former(), next));
+    }
 
-RegisteredCluster withTenure(Tenure next) {
+    RegisteredCluster withTenure(Tenure next) {
         return new RegisteredCluster(
                 alias,
                 name,

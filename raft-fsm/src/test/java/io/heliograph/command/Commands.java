@@ -414,7 +414,16 @@ final class Commands {
 
     public static Command.RecordStores recordStores(String node) {
         return new Command.RecordStores(
-                node, List.of(new KnownStore(node, "east", "consul", "consul", "dc2/consul", new Revision(7), Map.of("orders", new KnownStore.Lapse(new Revision(5), HostPort.parse("db1:3306"))), true)));
+                node,
+                List.of(new KnownStore(
+                        node,
+                        "east",
+                        "consul",
+                        "consul",
+                        "dc2/consul",
+                        new Revision(7),
+                        Map.of("orders", new KnownStore.Lapse(new Revision(5), HostPort.parse("db1:3306"))),
+                        true)));
     }
 
     private static Map<Class<? extends Command>, Arbitrary<? extends Command>> ofEpochs() {

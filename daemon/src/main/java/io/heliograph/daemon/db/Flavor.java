@@ -266,8 +266,8 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     /** Like {@link #firstSourceOptions}, for a temporary channel of a master, whose state they do not change. */
     public abstract List<String> testChannelOptions();
 
-/** Whether a named replication channel can be removed without a risk to the server. */
-public abstract boolean canRemoveChannel();
+    /** Whether a named replication channel can be removed without a risk to the server. */
+    public abstract boolean canRemoveChannel();
 
     /** The options that a receiver needs to log in, besides its user, password and {@link SourceTls}. */
     public abstract List<String> loginOptions(boolean hasTls);

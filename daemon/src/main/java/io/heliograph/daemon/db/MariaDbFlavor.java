@@ -220,14 +220,16 @@ final class MariaDbFlavor extends Flavor {
     }
 
     /**
- * {@code SHOW ALL SLAVES STATUS} counts the connections before it locks their list, and crashes the server if one
- * is removed in between. Measured on 11.8.9. That code came with {@code information_schema.SLAVE_STATUS} in 11.6.
- */
-@Override
-public boolean canRemoveChannel() { return isOlder(fullVersion, "11.6"); }
+     * {@code SHOW ALL SLAVES STATUS} counts the connections before it locks their list, and crashes the server if one
+     * is removed in between. Measured on 11.8.9. That code came with {@code information_schema.SLAVE_STATUS} in 11.6.
+     */
+    @Override
+    public boolean canRemoveChannel() {
+        return isOlder(fullVersion, "11.6");
+    }
 
-@Override
-public List<String> testChannelOptions() {
+    @Override
+    public List<String> testChannelOptions() {
         return List.of("master_use_gtid = current_pos");
     }
 

@@ -215,10 +215,12 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
-public boolean canRemoveChannel() { return true; }
+    public boolean canRemoveChannel() {
+        return true;
+    }
 
-@Override
-public List<String> testChannelOptions() {
+    @Override
+    public List<String> testChannelOptions() {
         return firstSourceOptions();
     }
 

@@ -537,7 +537,7 @@ final class DeliveryWorker {
         responded();
         if (result instanceof Fenced fenced) {
             health.fenced(head, fenced.by());
-head.storedValue = null; // the store has a newer master, not an old one
+            head.storedValue = null; // the store has a newer master, not an old one
 
             head.settle();
             park(write, PARKED_PAUSE);
@@ -644,7 +644,7 @@ head.storedValue = null; // the store has a newer master, not an old one
     Optional<UnconfirmedMaster> unconfirmed(RegisteredCluster cluster) {
         HeadState head = heads.getOrDefault(cluster.head(), new HeadState(cluster.head()));
         // drift is not reported while its first repair is under way
-HostPort read = head.hasFailed || head.delivered != null ? addressIn(head.storedValue) : null;
+        HostPort read = head.hasFailed || head.delivered != null ? addressIn(head.storedValue) : null;
         if (read == null && head.holds(cluster.revision())) {
             return Optional.empty();
         }
@@ -661,9 +661,12 @@ HostPort read = head.hasFailed || head.delivered != null ? addressIn(head.stored
         return Optional.of(new UnconfirmedMaster(cluster.alias(), delivered(head), read, progress));
     }
 
-    boolean isRejected(String name) { HeadState head = heads.get(name); return head != null && head.rejection != null; }
+    boolean isRejected(String name) {
+        HeadState head = heads.get(name);
+        return head != null && head.rejection != null;
+    }
 
-private static @Nullable HostPort addressIn(@Nullable String value) {
+    private static @Nullable HostPort addressIn(@Nullable String value) {
         try {
             return value == null ? null : HostPort.parse(value);
         } catch (IllegalArgumentException e) {

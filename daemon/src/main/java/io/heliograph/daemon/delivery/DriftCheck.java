@@ -300,7 +300,9 @@ final class DriftCheck {
     }
 
     private ScanReport evaluate(RunningScan scan, ScanResult result) {
-        heads.values().stream().filter(head -> result.rejected.containsKey(head.name)).forEach(head -> head.storedValue = result.rejected.get(head.name));
+        heads.values().stream()
+                .filter(head -> result.rejected.containsKey(head.name))
+                .forEach(head -> head.storedValue = result.rejected.get(head.name));
         if (!result.problem.isEmpty()) {
             if (problem.isEmpty()) {
                 LOG.warn("Drift check of store {} failed: {}", store.name(), result.problem);
@@ -397,8 +399,7 @@ final class DriftCheck {
             Drift now = drift.get(head);
             head.drift = now == null ? null : now.description();
             if (!head.hasFailed) {
-                head.storedValue = now == null ? null
-                        : now.headValue().orElse(null);
+                head.storedValue = now == null ? null : now.headValue().orElse(null);
             }
         });
         if (added.isEmpty()) {

@@ -1,7 +1,6 @@
 package io.heliograph.daemon.delivery;
 
 import io.heliograph.kv.StoreAdapter;
-import java.util.List;
 
 /** Stands in for the stores {@code NAME@DATACENTER} until the Consul agent has listed its datacenters. */
 public interface Placeholder extends StoreAdapter {}

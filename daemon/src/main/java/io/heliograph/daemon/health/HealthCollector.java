@@ -1,7 +1,5 @@
 package io.heliograph.daemon.health;
 
-import io.heliograph.daemon.delivery.StoreRecorder;
-import io.heliograph.fsm.KnownStores;
 import io.heliograph.command.Command;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.KnownStore;
@@ -9,6 +7,7 @@ import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.Version;
 import io.heliograph.daemon.delivery.Delivery;
+import io.heliograph.daemon.delivery.StoreRecorder;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.group.QueriesProto;
@@ -17,6 +16,7 @@ import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.runtime.LiveController;
+import io.heliograph.fsm.KnownStores;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.StateMachine;
@@ -63,7 +63,8 @@ public final class HealthCollector {
             Configuration configuration,
             ReplicatedLog log,
             StateMachine machine,
-            Delivery delivery, StoreRecorder recorder,
+            Delivery delivery,
+            StoreRecorder recorder,
             BooleanSupplier caughtUp,
             Supplier<List<ActiveCondition>> conditions) {}
 
@@ -73,7 +74,8 @@ public final class HealthCollector {
             MemberStatus.Node status,
             List<ActiveCondition> conditions,
             NodeHealth.Backlogs backlogs,
-            List<String> leaderSettings, List<KnownStore> stores) {}
+            List<String> leaderSettings,
+            List<KnownStore> stores) {}
 
     /** The result of one query to all members. */
     private record Survey(long startedNanos, List<NodeHealth> nodes, NamedMasters masters) {}
@@ -89,7 +91,9 @@ public final class HealthCollector {
     private final NavigableMap<Long, Revision> appliedByNanos = new TreeMap<>();
 
     private volatile Survey latest = new Survey(
-            System.nanoTime(), List.of(), new NamedMasters(List.of(), new NamedMasters.Cutoff(0, Revision.NONE, Revision.NONE)));
+            System.nanoTime(),
+            List.of(),
+            new NamedMasters(List.of(), new NamedMasters.Cutoff(0, Revision.NONE, Revision.NONE)));
 
     public HealthCollector(Sources node, LiveController controller) {
         this.node = node;
@@ -164,14 +168,16 @@ public final class HealthCollector {
     /** Notes what this node has applied now, and returns the cutoff for a query that begins now. */
     private synchronized NamedMasters.Cutoff advanceCutoff() {
         long now = System.nanoTime();
-        Revision applied = node.machine().state().lastRevision(); appliedByNanos.put(now, applied);
+        Revision applied = node.machine().state().lastRevision();
+        appliedByNanos.put(now, applied);
         Map.Entry<Long, Revision> overdue = appliedByNanos.floorEntry(now - NamedMasters.GRACE.toNanos());
         if (overdue != null) {
             appliedByNanos.headMap(overdue.getKey()).clear();
         }
         return new NamedMasters.Cutoff(
                 System.currentTimeMillis() - NamedMasters.GRACE.toMillis(),
-                overdue == null ? Revision.NONE : overdue.getValue(), applied);
+                overdue == null ? Revision.NONE : overdue.getValue(),
+                applied);
     }
 
     private Response respond(Request request) {
@@ -184,9 +190,11 @@ public final class HealthCollector {
                 ownStatus(request.omitsDigest ? "" : node.machine().digest()),
                 ownConditions(),
                 backlogs,
-                leaderSettings(), node.recorder().current()); }
+                leaderSettings(),
+                node.recorder().current());
+    }
 
-private List<String> leaderSettings() {
+    private List<String> leaderSettings() {
         Configuration.Hooks hooks = node.configuration().hooks();
         Configuration.Notifications notifications = node.configuration().notifications();
         Map<String, Boolean> isSet = Map.of(
@@ -215,8 +223,10 @@ private List<String> leaderSettings() {
     private NodeHealth healthOf(Response response) {
         MemberStatus.Node status = response.status();
         // a node without a quorum cannot record its stores, and a starting node has yet to read their records
-KnownStores recorded = node.machine().state().stores();
-KnownStores stores = status.delivering() ? recorded.after(new Command.RecordStores(status.id(), response.stores())) : recorded;
+        KnownStores recorded = node.machine().state().stores();
+        KnownStores stores = status.delivering()
+                ? recorded.after(new Command.RecordStores(status.id(), response.stores()))
+                : recorded;
         // this node has responded to itself before the comparison of the states ended
         boolean isOwn = status.id().equals(node.configuration().node().id());
         return new NodeHealth(

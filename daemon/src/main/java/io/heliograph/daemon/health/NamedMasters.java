@@ -96,11 +96,7 @@ final class NamedMasters {
                 add(
                         node.dataCentre(),
                         node,
-                        new KnownStore(
-                                node.id(),
-                                node.dataCentre(),
-                                Configuration.INTERNAL_STORE,
-                                "", null));
+                        new KnownStore(node.id(), node.dataCentre(), Configuration.INTERNAL_STORE, "", null));
             }
         }
     }
@@ -151,7 +147,9 @@ final class NamedMasters {
         private final RegisteredCluster cluster;
         private final ReplicatedState state;
         private final Revision held;
-        private final boolean isUp; private final @Nullable HostPort read; private final Evidence evidenceOfRead;
+        private final boolean isUp;
+        private final @Nullable HostPort read;
+        private final Evidence evidenceOfRead;
         private final @Nullable Progress progress;
 
         Comparison(String dataCentre, Writer writer, RegisteredCluster cluster, ReplicatedState state) {
@@ -162,10 +160,10 @@ final class NamedMasters {
             this.state = state;
             this.held = writer.held(cluster.alias());
             KnownStore.Lapse lapse = writer.store.lapses().get(cluster.alias());
-HostPort reported = pending == null ? null : pending.read();
-this.isUp = writer.status != null && writer.status.state() != StoreStatus.State.DOWN;
-this.read = reported == null && lapse != null ? lapse.read() : reported;
-this.evidenceOfRead = reported != null && isUp ? Evidence.READ : Evidence.LAST_KNOWN;
+            HostPort reported = pending == null ? null : pending.read();
+            this.isUp = writer.status != null && writer.status.state() != StoreStatus.State.DOWN;
+            this.read = reported == null && lapse != null ? lapse.read() : reported;
+            this.evidenceOfRead = reported != null && isUp ? Evidence.READ : Evidence.LAST_KNOWN;
             this.progress = pending == null ? null : pending.progress();
         }
 
@@ -173,7 +171,7 @@ this.evidenceOfRead = reported != null && isUp ? Evidence.READ : Evidence.LAST_K
             MemberStatus.Store status = writer.status;
             HostPort master = cluster.master().address();
             Tenure.FormerMaster former = cluster.formerMaster();
-            
+
             Evidence evidenceOfHeld = isUp && progress != Progress.STALLED ? Evidence.CONFIRMED : Evidence.LAST_KNOWN;
             boolean isEmpty = (status != null && status.lastError().equals(StoreStatus.BLANKED))
                     || progress == Progress.UNPUBLISHABLE
@@ -207,7 +205,8 @@ this.evidenceOfRead = reported != null && isUp ? Evidence.READ : Evidence.LAST_K
                     .map(MasterChange::revision)
                     .orElse(cluster.tenure().since());
             long millis = firstMissed.map(MasterChange::decidedAt).orElse(former.replacedAt());
-            boolean isOverdue = (millis < cutoff.millis && !revision.isNewerThan(cutoff.appliedAtQuery)) || !revision.isNewerThan(cutoff.applied);
+            boolean isOverdue = (millis < cutoff.millis && !revision.isNewerThan(cutoff.appliedAtQuery))
+                    || !revision.isNewerThan(cutoff.applied);
             State result = isOverdue && progress != Progress.QUEUED ? State.OLD : State.PENDING;
             Instant since = Instant.ofEpochMilli(millis);
 

@@ -74,9 +74,12 @@ record StaleDataCentre(String name, Map<String, NamedMaster> clusters, List<Prob
     }
 
     /** Drift is a cause. A store that another group has taken over is critical by itself. */
-private static boolean isCause(Problem problem) { return CAUSES.contains(problem.condition().kind()) || (problem.is(Condition.STORE_CONFLICT) && problem.severity() == Condition.Severity.WARNING); }
+    private static boolean isCause(Problem problem) {
+        return CAUSES.contains(problem.condition().kind())
+                || (problem.is(Condition.STORE_CONFLICT) && problem.severity() == Condition.Severity.WARNING);
+    }
 
-private ActiveCondition condition(List<Problem> causes) {
+    private ActiveCondition condition(List<Problem> causes) {
         List<String> facts = ofClusters.stream()
                 .limit(MAX_EXAMPLES)
                 .flatMap(each -> each.condition().facts().stream())

@@ -79,7 +79,8 @@ public final class HttpApi {
                         node.configuration(),
                         node.log(),
                         node.machine(),
-                        node.delivery(), node.recorder(),
+                        node.delivery(),
+                        node.recorder(),
                         node.caughtUp(),
                         node.warnings()),
                 controller);

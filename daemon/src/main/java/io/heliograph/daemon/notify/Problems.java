@@ -22,8 +22,8 @@ record Problems(Map<Subject, List<Problem>> bySubject, Predicate<Subject> unsett
     static Problems of(Health health) {
         Set<Subject> affected = health.problems().stream()
                 .flatMap(Problem::flatten)
-// a stale data centre has a notification of its own, and must not keep the outage of a cluster open
-.filter(each -> each.condition().kind() != Condition.OLD_MASTER)
+                // a stale data centre has a notification of its own, and must not keep the outage of a cluster open
+                .filter(each -> each.condition().kind() != Condition.OLD_MASTER)
                 .map(Problem::subject)
                 .collect(Collectors.toSet());
         Set<String> silent = health.nodes().stream()

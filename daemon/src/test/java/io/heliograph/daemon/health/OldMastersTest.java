@@ -1,7 +1,5 @@
 package io.heliograph.daemon.health;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -30,6 +28,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What dc1 reports about the Consul of dc3. The fixture dates its changes to 1970, so they are overdue. */
 class OldMastersTest {
@@ -298,7 +298,7 @@ class OldMastersTest {
 
     @Test
     void when_a_member_is_removed_then_the_leader_forgets_its_stores() {
-trio.dc1.recorder.recordChanges();
+        trio.dc1.recorder.recordChanges();
         trio.dc1.log.members(trio.dc1.log.members().stream()
                 .filter(member -> !member.id().equals("dc3"))
                 .toList());
@@ -307,45 +307,48 @@ trio.dc1.recorder.recordChanges();
         assertThat(trio.dc1.state.machine().state().stores().all()).isEmpty();
     }
 
-@Test
-void when_a_node_has_yet_to_rejoin_a_restored_group_then_its_stores_are_kept() {
-trio.dc1.log.members(List.of(trio.dc1.log.member("dc1").orElseThrow()));
-trio.dc1.recorder.recordChanges();
+    @Test
+    void when_a_node_has_yet_to_rejoin_a_restored_group_then_its_stores_are_kept() {
+        trio.dc1.log.members(List.of(trio.dc1.log.member("dc1").orElseThrow()));
+        trio.dc1.recorder.recordChanges();
 
-assertThat(trio.dc1.state.machine().state().stores().of("dc3")).hasSize(1);
-}
+        assertThat(trio.dc1.state.machine().state().stores().of("dc3")).hasSize(1);
+    }
 
-@Test
-void when_a_node_fails_after_it_has_read_an_old_master_then_the_problem_stays() {
-consul.changeManually("mysql/master/orders", "db0:3306");
-expectNamed("OLD db0:3306 READ");
-trio.dc3.recorder.recordChanges();
-trio.dc3.log.close();
+    @Test
+    void when_a_node_fails_after_it_has_read_an_old_master_then_the_problem_stays() {
+        consul.changeManually("mysql/master/orders", "db0:3306");
+        expectNamed("OLD db0:3306 READ");
+        trio.dc3.recorder.recordChanges();
+        trio.dc3.log.close();
 
-expectNamed("OLD db0:3306 LAST_KNOWN");
-}
+        expectNamed("OLD db0:3306 LAST_KNOWN");
+    }
 
-@Test
-void when_a_store_rejects_one_cluster_then_the_changes_of_the_others_are_still_recorded() {
-consul.respondWith((store, set) -> set.head().endsWith("users") ? new StoreResult.Rejected("denied") : store.write(set));
-trio.setMaster("users", "db9:3306");
-expectProblems("WARNING dc3/consul store-behind");
-trio.setMaster("orders", "db2:3306");
-soon(() -> assertThat(inDc3(health().clusters().get(0))).isEqualTo("CURRENT db2:3306 CONFIRMED"));
-trio.dc3.recorder.recordChanges();
-trio.dc3.log.close();
+    @Test
+    void when_a_store_rejects_one_cluster_then_the_changes_of_the_others_are_still_recorded() {
+        consul.respondWith(
+                (store, set) -> set.head().endsWith("users") ? new StoreResult.Rejected("denied") : store.write(set));
+        trio.setMaster("users", "db9:3306");
+        expectProblems("WARNING dc3/consul store-behind");
+        trio.setMaster("orders", "db2:3306");
+        soon(() -> assertThat(inDc3(health().clusters().get(0))).isEqualTo("CURRENT db2:3306 CONFIRMED"));
+        trio.dc3.recorder.recordChanges();
+        trio.dc3.log.close();
 
-expectProblems("WARNING dc3 node-down");
-}
+        expectProblems("WARNING dc3 node-down");
+    }
 
-@ParameterizedTest
-@ValueSource(booleans = {false, true})
-void when_another_cluster_takes_the_alias_of_a_removed_one_then_that_is_a_change_of_master(boolean byRename) {
-trio.dc3.log.close();
-trio.dc1.commit(new Command.RemoveCluster("orders"));
-trio.setMaster(byRename ? "next" : "orders", "db2:3306");
-if (byRename) { trio.dc1.commit(new Command.SetAlias("next", "orders", "mysql/master", 0)); }
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_another_cluster_takes_the_alias_of_a_removed_one_then_that_is_a_change_of_master(boolean byRename) {
+        trio.dc3.log.close();
+        trio.dc1.commit(new Command.RemoveCluster("orders"));
+        trio.setMaster(byRename ? "next" : "orders", "db2:3306");
+        if (byRename) {
+            trio.dc1.commit(new Command.SetAlias("next", "orders", "mysql/master", 0));
+        }
 
-expectNamed("OLD db1:3306 LAST_KNOWN");
-}
+        expectNamed("OLD db1:3306 LAST_KNOWN");
+    }
 }

@@ -135,7 +135,8 @@ public final class TestNode implements AutoCloseable {
                 .toList());
         recorder = new StoreRecorder(log, state.machine()::state, delivery, id, "internal");
         deliveryCheck = new DeliveryCheck(log, state.machine()::state, delivery, recorder);
-        LocalNode node = new LocalNode(configuration, log, state.machine(), delivery, recorder, () -> caughtUp, List::of);
+        LocalNode node =
+                new LocalNode(configuration, log, state.machine(), delivery, recorder, () -> caughtUp, List::of);
         StoreEpochs epochs = new StoreEpochs(log, delivery, "mysql/master");
         masters = new WriteService(
                 log,

@@ -1,6 +1,5 @@
 package io.heliograph.it.daemon;
 
-import java.util.concurrent.atomic.AtomicLong;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.testing.Patience;
 import java.time.Duration;
@@ -11,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
@@ -202,13 +202,18 @@ public final class HeliographGroup implements AutoCloseable {
     }
 
     /** Waits until the log has stopped growing. The nodes append entries shortly after each delivery of a master. */
-public void awaitIdleLog() {
-HeliographNode leader = awaitLeader();
-AtomicLong previous = new AtomicLong();
-Awaitility.await("an idle log").atMost(Patience.seconds(60)).during(Duration.ofSeconds(2)).until(() -> leader.requireStatus().path("commitIndex").asLong(), index -> previous.getAndSet(index) == index);
-}
+    public void awaitIdleLog() {
+        HeliographNode leader = awaitLeader();
+        AtomicLong previous = new AtomicLong();
+        Awaitility.await("an idle log")
+                .atMost(Patience.seconds(60))
+                .during(Duration.ofSeconds(2))
+                .until(
+                        () -> leader.requireStatus().path("commitIndex").asLong(),
+                        index -> previous.getAndSet(index) == index);
+    }
 
-/** Status and last log lines of every node, for the message of a failed test. */
+    /** Status and last log lines of every node, for the message of a failed test. */
     public String describe() {
         return nodes.values().stream()
                 .map(node -> "%s: %s%n%s"

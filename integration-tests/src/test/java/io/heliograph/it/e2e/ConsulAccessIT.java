@@ -243,13 +243,15 @@ class ConsulAccessIT {
             try (HeliographGroup group = oneNode(List.of(all))) {
                 HeliographNode node = group.awaitLeader();
                 node.put("/v1/clusters/late", Map.of("master", MASTER)).orThrow();
-                awaitState(node, "all", "down"); group.awaitIdleLog(); consul.restart();
+                awaitState(node, "all", "down");
+                group.awaitIdleLog();
+                consul.restart();
 
                 awaitMaster(consul, "late", MASTER);
                 awaitState(node, "all@late", "up");
                 await().atMost(DataCentres.SOON)
                         .until(() -> node.findStore("all").isEmpty());
-assertThat(node.get("/v1/status").orThrow().toString()).doesNotContain("store-missing");
+                assertThat(node.get("/v1/status").orThrow().toString()).doesNotContain("store-missing");
             }
         }
     }

@@ -287,10 +287,12 @@ abstract class ProtectionContract {
     }
 
     /** False where the test of the login could crash the master. */
-boolean testsReplicationLogin() { return true; }
+    boolean testsReplicationLogin() {
+        return true;
+    }
 
-@Test
-void when_the_replication_password_is_changed_on_the_servers_only_then_readiness_says_so() throws Exception {
+    @Test
+    void when_the_replication_password_is_changed_on_the_servers_only_then_readiness_says_so() throws Exception {
         start();
 
         String alter = "alter user " + RelayedServers.REPLICATION_USER + "@'%' identified by ";
@@ -319,12 +321,15 @@ void when_the_replication_password_is_changed_on_the_servers_only_then_readiness
                     "--ssl-cert=" + files.resolve("node.pem"),
                     "--ssl-key=" + files.resolve("node.key"));
             servers.run(1, "alter user " + RelayedServers.REPLICATION_USER + "@'%' require ssl");
-            if (testsReplicationLogin()) { changeSourceOfReplicas("%1$s_ssl = 0"); assertThat(node.post(CLUSTER + "/switchover", Map.of("dryRun", true))
-                            .orThrow()
-                            .path("blockers")
-                            .toString())
-                    .contains("requires TLS")
-                    .doesNotContain("Access denied"); }
+            if (testsReplicationLogin()) {
+                changeSourceOfReplicas("%1$s_ssl = 0");
+                assertThat(node.post(CLUSTER + "/switchover", Map.of("dryRun", true))
+                                .orThrow()
+                                .path("blockers")
+                                .toString())
+                        .contains("requires TLS")
+                        .doesNotContain("Access denied");
+            }
             changeSourceOfReplicas("%1$s_ssl = 1, %1$s_ssl_verify_server_cert = 1, %1$s_ssl_ca = '" + ca + "'");
 
             heliograph("switchover orders --candidate " + servers.address(2));

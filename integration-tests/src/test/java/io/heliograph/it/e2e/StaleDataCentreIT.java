@@ -21,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -260,7 +259,10 @@ class StaleDataCentreIT {
     private static String publishEverywhere(int clusters) {
         centres.group.awaitLeader();
         String master = publish(clusters);
-        soon(() -> assertThat(centres.consul("dc3").list("mysql/master/").values()).filteredOn(master::equals).hasSize(clusters)); centres.group.awaitIdleLog();
+        soon(() -> assertThat(centres.consul("dc3").list("mysql/master/").values())
+                .filteredOn(master::equals)
+                .hasSize(clusters));
+        centres.group.awaitIdleLog();
         return master;
     }
 

@@ -214,7 +214,8 @@ class StoresIT {
         HeliographNode leader = centres.group.awaitLeader();
         // the first write also chooses the epoch, which needs more log entries
         leader.put("/v1/kv/first", Map.of("value", "1")).orThrow();
-        centres.group.awaitIdleLog(); long before = leader.requireStatus().path("commitIndex").asLong();
+        centres.group.awaitIdleLog();
+        long before = leader.requireStatus().path("commitIndex").asLong();
 
         for (Map.Entry<String, JsonResponse> each : List.of(
                 Map.entry("port 0", leader.put("/v1/clusters/bad", Map.of("master", "db1:0"))),

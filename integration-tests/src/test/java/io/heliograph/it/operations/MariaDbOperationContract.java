@@ -1,19 +1,19 @@
 package io.heliograph.it.operations;
 
-import java.util.List;
-import java.util.ArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
-import io.heliograph.daemon.db.client.ReplicationLogin;
-import java.util.concurrent.FutureTask;
-import java.sql.Statement;
-import java.sql.Connection;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.db.client.ReplicationLogin;
 import io.heliograph.it.servers.MariaDbReplicas;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /** What only MariaDB needs of the operations. */
@@ -66,26 +66,35 @@ abstract class MariaDbOperationContract extends RealOperationContract {
         }
     }
 
-/** MariaDB 11.8 crashes if a named connection is removed during this statement. */
-@Test
-void when_a_monitor_lists_the_replication_connections_then_a_test_of_the_login_does_not_crash_the_master() throws Exception {
-RealPair pair = (RealPair) servers;
-AtomicBoolean isTesting = new AtomicBoolean(true);
-List<FutureTask<Boolean>> monitors = new ArrayList<>();
-for (int i = 0; i < 8; i++) {
-Connection connection = pair.connect(MariaDbReplicas.ADMIN);
-monitors.add(new FutureTask<>(() -> {
-try (Statement statement = connection.createStatement()) {
-while (isTesting.get()) { statement.execute("show all slaves status"); }
-return connection.isValid(0);
-}
-}));
-}
-monitors.forEach(monitor -> new Thread(monitor, "monitor").start());
-try {
-for (int i = 0; i < 10; i++) { pair.testReplication(new ReplicationLogin("unknown", "wrong")); }
-} finally { isTesting.set(false); }
+    /** MariaDB 11.8 crashes if a named connection is removed during this statement. */
+    @Test
+    void when_a_monitor_lists_the_replication_connections_then_a_test_of_the_login_does_not_crash_the_master()
+            throws Exception {
+        RealPair pair = (RealPair) servers;
+        AtomicBoolean isTesting = new AtomicBoolean(true);
+        List<FutureTask<Boolean>> monitors = new ArrayList<>();
+        for (int i = 0; i < 8; i++) {
+            Connection connection = pair.connect(MariaDbReplicas.ADMIN);
+            monitors.add(new FutureTask<>(() -> {
+                try (Statement statement = connection.createStatement()) {
+                    while (isTesting.get()) {
+                        statement.execute("show all slaves status");
+                    }
+                    return connection.isValid(0);
+                }
+            }));
+        }
+        monitors.forEach(monitor -> new Thread(monitor, "monitor").start());
+        try {
+            for (int i = 0; i < 10; i++) {
+                pair.testReplication(new ReplicationLogin("unknown", "wrong"));
+            }
+        } finally {
+            isTesting.set(false);
+        }
 
-for (FutureTask<Boolean> monitor : monitors) { assertThat(monitor.get()).isTrue(); }
-}
+        for (FutureTask<Boolean> monitor : monitors) {
+            assertThat(monitor.get()).isTrue();
+        }
+    }
 }

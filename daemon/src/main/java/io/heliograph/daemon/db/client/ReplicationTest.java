@@ -12,9 +12,9 @@ public record ReplicationTest(Result result, String message) {
     /** How far the receiver got. */
     public enum Result {
         OK,
-/** The test could crash the server, so it has not run. */
-SKIPPED,
-/** The source did not respond, or had no free connection. This says nothing about the login. */
+        /** The test could crash the server, so it has not run. */
+        SKIPPED,
+        /** The source did not respond, or had no free connection. This says nothing about the login. */
         NO_CONNECTION,
         /** The source has no such account, or the password is wrong (error 1045). */
         ACCESS_DENIED,
@@ -23,6 +23,7 @@ SKIPPED,
     }
 
     /** Whether the test has found no fault. */
-public boolean isOk() { return result == Result.OK || result == Result.SKIPPED;
+    public boolean isOk() {
+        return result == Result.OK || result == Result.SKIPPED;
     }
 }

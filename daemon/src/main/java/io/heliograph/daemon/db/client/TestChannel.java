@@ -46,8 +46,11 @@ final class TestChannel {
      */
     ReplicationTest test(HostPort source, SourceTls replicaTls, @Nullable ReplicationLogin login)
             throws ServerError, IOException {
-        if (!admin.flavor().canRemoveChannel()) { return new ReplicationTest(ReplicationTest.Result.SKIPPED, ""); }
-awaitTurn(); try {
+        if (!admin.flavor().canRemoveChannel()) {
+            return new ReplicationTest(ReplicationTest.Result.SKIPPED, "");
+        }
+        awaitTurn();
+        try {
             drop();
             SourceTls tls = SourceOptions.orDefault(replicaTls, admin);
             Map<String, String> status = connect(source, login, tls);

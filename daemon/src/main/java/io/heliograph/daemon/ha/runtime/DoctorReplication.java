@@ -46,8 +46,10 @@ final class DoctorReplication {
         boolean isInUse = exam.queryMaster(connections, admin -> () -> admin.hasReplicaWithUser(login.user()))
                 .orElse(false);
         Outcome<ReplicationTest> test = testReplication();
-        boolean isSkipped = test.result().filter(result -> result.result() == ReplicationTest.Result.SKIPPED).isPresent();
-List<Account> accounts = new ArrayList<>();
+        boolean isSkipped = test.result()
+                .filter(result -> result.result() == ReplicationTest.Result.SKIPPED)
+                .isPresent();
+        List<Account> accounts = new ArrayList<>();
         clientAddresses().forEach((server, addresses) -> {
             if (addresses.isEmpty()) {
                 exam.add(server, Need.SWITCHOVER, State.UNKNOWN, "its host name cannot be resolved");
@@ -56,7 +58,8 @@ List<Account> accounts = new ArrayList<>();
             for (String address : addresses) {
                 Account account = exam.account(node, User.REPLICATION, login.user(), address, false, REPLICATION);
                 accounts.add(account);
-                checkReplicationAccount(server, account, server.equals(exam.master) && !isSkipped ? test : null, isInUse);
+                checkReplicationAccount(
+                        server, account, server.equals(exam.master) && !isSkipped ? test : null, isInUse);
             }
         });
         // a denial is listed unless a missing account explains it

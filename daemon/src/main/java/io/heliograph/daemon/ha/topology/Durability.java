@@ -38,15 +38,18 @@ public final class Durability {
         return !cluster.roles().master().isDurable()
                 || (!hasRecordedSettings(cluster)
                         && new Prerequisites(cluster, view).rulesOut(Prerequisite.Use.RESUMPTION, master))
-                || status.truncatesAfterCrash() || wasWritableAfterLoss(cluster)
+                || status.truncatesAfterCrash()
+                || wasWritableAfterLoss(cluster)
                 || holderOfLostCommits(cluster, view).isPresent();
     }
 
     /** Whether the master has restarted, and may lack transactions that it had sent, even unacknowledged ones. */
     public static boolean mayReuseGtids(RegisteredCluster cluster, ClusterView view) {
         ProbeResult master = view.get(cluster.master().address());
-        if (!hasRecordedSettings(cluster)) { return hasRestartedWritable(cluster, view) && mayHaveLostCommits(cluster, view); }
-return hasRestarted(cluster, view)
+        if (!hasRecordedSettings(cluster)) {
+            return hasRestartedWritable(cluster, view) && mayHaveLostCommits(cluster, view);
+        }
+        return hasRestarted(cluster, view)
                 && (mayHaveLostCommits(cluster, view)
                         || !master.server().hasLogged(master.history().written().originated()));
     }

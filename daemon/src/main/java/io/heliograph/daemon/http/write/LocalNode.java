@@ -1,9 +1,9 @@
 package io.heliograph.daemon.http.write;
 
-import io.heliograph.daemon.delivery.StoreRecorder;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.delivery.Delivery;
+import io.heliograph.daemon.delivery.StoreRecorder;
 import io.heliograph.daemon.health.HealthCollector;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.ProblemKind;
@@ -29,7 +29,8 @@ public record LocalNode(
         Configuration configuration,
         ReplicatedLog log,
         StateMachine machine,
-        Delivery delivery, StoreRecorder recorder,
+        Delivery delivery,
+        StoreRecorder recorder,
         BooleanSupplier caughtUp,
         Supplier<List<ActiveCondition>> warnings) {
 

@@ -783,13 +783,17 @@ class FailoverScenarioTest extends Scenario {
     }
 
     /** The disk of db1 loses flushed commits. The stores still name db1, so new writes reuse their GTIDs. */
-    private void restartWritableDuringFailover(Setup setup, int lostCommits) { start(setup);
+    private void restartWritableDuringFailover(Setup setup, int lostCommits) {
+        start(setup);
         sim.run(10_000);
         List.of(db2, last).forEach(replica -> replica.setApplierBlocked(true));
         sim.run(300);
         db1.kill();
-        if (!sim.cluster().policy().isAutomatic()) { sim.run(3_000); heliograph("failover orders"); }
-sim.expect("the receivers are stopped", 15_000, () -> !db2.isReceiverStarted() && !last.isReceiverStarted());
+        if (!sim.cluster().policy().isAutomatic()) {
+            sim.run(3_000);
+            heliograph("failover orders");
+        }
+        sim.expect("the receivers are stopped", 15_000, () -> !db2.isReceiverStarted() && !last.isReceiverStarted());
 
         db1.truncate(lostCommits);
         db1.restart(true);
@@ -799,9 +803,10 @@ sim.expect("the receivers are stopped", 15_000, () -> !db2.isReceiverStarted() &
 
     @ParameterizedTest
     @CsvSource({MARIADB + ", true", MYSQL + ", true", MARIADB + ", false", MYSQL + ", false"})
-void when_the_master_restarts_writable_and_lacks_commits_then_new_writes_do_not_let_it_resume(String version, boolean isAutomatic) {
-Setup setup = Setup.semiSync(version, 3);
-restartWritableDuringFailover(isAutomatic ? setup : setup.manual(), 100);
+    void when_the_master_restarts_writable_and_lacks_commits_then_new_writes_do_not_let_it_resume(
+            String version, boolean isAutomatic) {
+        Setup setup = Setup.semiSync(version, 3);
+        restartWritableDuringFailover(isAutomatic ? setup : setup.manual(), 100);
 
         sim.expect("db1 is fenced", 3_000, () -> !db1.isWritable());
         sim.expectAlways("db1 stays read-only", 20_000, () -> !db1.isWritable());

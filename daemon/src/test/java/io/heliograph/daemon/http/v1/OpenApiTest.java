@@ -14,7 +14,6 @@ import io.heliograph.daemon.http.OpenApi.Operation;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
 import io.heliograph.daemon.http.server.Router;
-import io.heliograph.kv.Revision;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.testing.Patience;
 import java.util.List;

@@ -76,7 +76,7 @@ services:
   # These two end when they are done. Running them again changes no master.
   bootstrap:
     image: ${HELIOGRAPH_IMAGE:-heliograph:latest}
-    entrypoint: ["/bin/sh", "-c", "[ -e /var/lib/heliograph/raft/identity ] || exec heliograph bootstrap"]
+    command: [bootstrap]
     volumes: [*configuration, "dc1:/var/lib/heliograph"]
   register:
     image: ${HELIOGRAPH_IMAGE:-heliograph:latest}

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.cli;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.config.Configuration;
@@ -17,7 +18,7 @@ import picocli.CommandLine.Mixin;
         description = {
             "Create a new Raft group.",
             "Run this once, on one node, before you start heliograph server there. The other nodes"
-                    + " join the group when they start."
+                    + " join the group when they start. On a member of the group, the command changes nothing."
         },
         footer = "heliograph bootstrap --config /etc/heliograph/heliograph.yaml")
 final class BootstrapCommand extends CliCommand {
@@ -28,14 +29,20 @@ final class BootstrapCommand extends CliCommand {
     @Override
     public Integer call() throws ConfigurationException, StartupException {
         Configuration configuration = config.load();
-        List<String> notChecked = Bootstrap.run(configuration);
+        boolean isDone = Bootstrap.isDone(configuration);
+        List<String> notChecked = isDone ? List.of() : Bootstrap.run(configuration);
         String node = configuration.node().id();
         TreeSet<String> others = new TreeSet<>(configuration.raft().members().keySet());
         others.remove(node);
-        if (!printedAsJson(ApiClient.object()
+        ObjectNode result = ApiClient.object()
                 .put("group", configuration.group())
                 .put("node", node)
-                .set("notChecked", ApiClient.texts(notChecked)))) {
+                .put("changed", !isDone)
+                .set("notChecked", ApiClient.texts(notChecked));
+        if (isDone) {
+            return print(result, "unchanged: " + node + " is a member of group " + configuration.group() + " already");
+        }
+        if (!printedAsJson(result)) {
             printLine("group " + configuration.group() + " created on " + node);
             if (!notChecked.isEmpty()) {
                 printLine("not checked for an existing group, because they did not respond: "

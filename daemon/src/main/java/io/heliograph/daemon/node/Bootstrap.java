@@ -6,7 +6,9 @@ import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.RaftSettings;
 import io.heliograph.raft.atomix.OfflineRaftDirectory;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** Creates a new group ({@code heliograph bootstrap}). The server never does that by itself. */
@@ -46,6 +48,22 @@ public final class Bootstrap {
             return OfflineRaftDirectory.bootstrap(settings(configuration, directory));
         } catch (StartupException | IOException | CorruptLogException e) {
             throw StartupException.of(e, configuration.node().dataDir(), "cannot create a group: ");
+        }
+    }
+
+    /**
+     * Whether the configured node is a member of the configured group already. The server may be running.
+     *
+     * @throws StartupException if the data directory is damaged, or belongs to another node, group or version
+     */
+    public static boolean isDone(Configuration configuration) throws StartupException {
+        Path dataDir = configuration.node().dataDir();
+        Optional<Path> raft = DataDirectory.findRaft(
+                dataDir, configuration.group(), configuration.node().id());
+        try {
+            return raft.isPresent() && OfflineRaftDirectory.isMember(raft.get());
+        } catch (IOException | CorruptLogException e) {
+            throw StartupException.of(e, dataDir, "cannot read the data directory: ");
         }
     }
 }

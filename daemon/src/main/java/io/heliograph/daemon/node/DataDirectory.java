@@ -15,6 +15,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -60,6 +61,21 @@ public final class DataDirectory implements AutoCloseable {
             closeQuietly(channel);
             throw e;
         }
+    }
+
+    /**
+     * Returns the Raft directory for reading, without the lock; empty if no node has used the data directory.
+     *
+     * @throws StartupException if the data directory belongs to another node, group or version
+     */
+    static Optional<Path> findRaft(Path directory, String groupName, String node) throws StartupException {
+        Path identity = directory.resolve("node.json");
+        if (!Files.exists(identity)) {
+            return Optional.empty();
+        }
+        checkFormat(identity);
+        checkOwner(identity, groupName, node);
+        return Optional.of(directory.resolve("raft"));
     }
 
     private static FileChannel lock(Path directory) throws StartupException {

@@ -168,4 +168,17 @@ class InitializedNodeTest {
         assertThatThrownBy(() -> Bootstrap.run(second))
                 .hasMessageContaining("raft.listen " + second.raft().listen());
     }
+
+    @Test
+    void when_bootstrap_is_repeated_on_a_running_member_then_only_the_same_group_is_unchanged() throws Exception {
+        Path file = directory.resolve("group/dc1/heliograph.yaml");
+        Run.of("bootstrap", "--config=" + file).expectDone("unchanged: dc1 is a member of group test already");
+        assertThat(Run.of("bootstrap", "--config=" + file, "-o", "json").out())
+                .containsIgnoringWhitespaces("\"changed\":false");
+
+        Path other = Files.writeString(
+                file.resolveSibling("other.yaml"),
+                Files.readString(file).replaceFirst("(?m)^group: .*", "group: other"));
+        Run.of("bootstrap", "--config=" + other).expectFailure(1, "not to node 'dc1' of group 'other'");
+    }
 }

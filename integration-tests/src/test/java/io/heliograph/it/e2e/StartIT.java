@@ -238,8 +238,8 @@ class StartIT {
 
             CliResult again =
                     group.cli("bootstrap", "--config", node.configFile().toString());
-            assertThat(again.exitCode()).isEqualTo(1);
-            assertThat(again.stderr()).contains("belongs to a group already").hasLineCount(1);
+            assertThat(again.exitCode()).isZero();
+            assertThat(again.stdout()).startsWith("unchanged: ").hasLineCount(1);
         }
     }
 

@@ -252,8 +252,21 @@ public final class OfflineRaftDirectory {
      * @throws CorruptLogException if its identity is damaged
      */
     public static boolean wasMember(Path directory) throws IOException, CorruptLogException {
+        return stateOf(directory) != State.JOINING;
+    }
+
+    /**
+     * Whether the node is a member of a group, as far as it knows. Changes nothing, so the node may be running.
+     *
+     * @throws CorruptLogException if its identity is damaged
+     */
+    public static boolean isMember(Path directory) throws IOException, CorruptLogException {
+        return stateOf(directory) == State.MEMBER;
+    }
+
+    private static State stateOf(Path directory) throws IOException, CorruptLogException {
         NodeIdentity identity = Files.isDirectory(directory) ? NodeIdentity.read(RaftDirectory.open(directory)) : null;
-        return identity != null && identity.state() != State.JOINING;
+        return identity == null ? State.JOINING : identity.state();
     }
 
     /**

@@ -215,8 +215,10 @@ final class GenerateCommand {
     @Command(
             name = "option-file",
             description = {
-                "Print the settings to append to a server's option file, such as my.cnf.",
-                "The command says on standard error whether the server needs a restart."
+                "Print an option file with the settings that a server needs.",
+                "Save it as a file of its own, such as /etc/mysql/conf.d/heliograph.cnf, and overwrite that"
+                        + " file when you repeat the command. Standard error says whether the server needs a"
+                        + " restart, or further options in another file."
             },
             footer = "heliograph generate option-file orders db2:3306")
     static final class OptionFile extends Generator {
@@ -233,11 +235,19 @@ final class GenerateCommand {
                 throw CliException.refused("the settings of " + address
                         + " are unknown, because it cannot be probed; run " + suggest("doctor " + alias));
             }
-            printLine(""); // the file may not end with a line break
             printLine("[mysqld]");
             printLine(
                     "# For Heliograph, which cannot read option files: includes settings that are already in effect.");
-            options.forEach(this::printLine);
+            for (String option : options) {
+                // the node reports these only while they are missing, so the next version of the file would lose them
+                if (option.equals("log_bin") || option.startsWith("plugin_load_add")) {
+                    console()
+                            .printNote("add '" + option + "' to the main option file of " + address
+                                    + (option.equals("log_bin") ? "" : ", or install the plugin with generate sql"));
+                } else {
+                    printLine(option);
+                }
+            }
             List<String> restartFor = ApiClient.strings(remedy.path("restartFor"));
             console()
                     .printNote(

@@ -490,4 +490,15 @@ class DoctorCommandTest {
                     .doesNotContain("dc3");
         }
     }
+
+    @Test
+    void when_the_binary_log_is_enabled_later_then_a_new_option_file_loses_no_line() {
+        add();
+        two.variables.put("log_bin", "OFF");
+        Run first = run("generate option-file orders " + two.address());
+        two.variables.put("log_bin", "ON");
+
+        assertThat(first.err()).contains("add 'log_bin' to the main option file");
+        assertThat(run("generate option-file orders " + two.address()).out()).isEqualTo(first.out());
+    }
 }

@@ -133,7 +133,14 @@ class CloneRebuildIT {
         awaitEqual(servers.get(2), master);
         assertThat(post("doctor", Map.of()).toString())
                 .doesNotContain("rebuild", "mysql_clone", "backup_admin", "\"clonePlugin\":true");
-        assertThat(generate(master, "option-file")).contains("plugin_load_add = mysql_clone.so");
+        assertThat(group.cli(
+                                "generate",
+                                "option-file",
+                                "orders",
+                                "--rebuild",
+                                "--endpoint=" + group.awaitLeader().httpUri())
+                        .stderr())
+                .contains("plugin_load_add = mysql_clone.so");
         for (MySqlServer each : servers) {
             each.run(generate(each, "sql", "--passwords=" + directory));
         }

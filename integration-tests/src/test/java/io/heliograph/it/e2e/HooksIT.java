@@ -26,6 +26,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The scripts in {@code deploy/hooks}, as failover tools run them. */
 class HooksIT {
@@ -128,7 +130,7 @@ class HooksIT {
             {"a/b", "db:1"}
         }) {
             CliResult result = publish(arguments);
-            assertThat(result.exitCode()).isIn(1, 2);
+            assertThat(result.exitCode()).isEqualTo(2);
             assertThat(result.stderr().lines()).hasSize(1);
         }
     }
@@ -229,5 +231,47 @@ class HooksIT {
         assertDone(run(Map.of(), "heliograph-repmgr", "rep", "127.0.0.1:1", "standby_register", "1"));
 
         assertThat(group.awaitLeader().get("/v1/clusters/rep").status()).isEqualTo(404);
+    }
+
+    @Test
+    void when_a_callback_lacks_an_argument_then_the_hook_does_not_report_success() throws Exception {
+        assertThat(run(Map.of(), "heliograph-patroni", "on_start", "primary", "pg")
+                        .exitCode())
+                .isEqualTo(2);
+        assertThat(run(Map.of(), "heliograph-repmgr", "127.0.0.1:1", "standby_promote", "1")
+                        .exitCode())
+                .isEqualTo(2);
+    }
+
+    /** With the status 0, the connection breaks after the request. */
+    @ParameterizedTest
+    @CsvSource({
+        "0, none, 4",
+        "504, urn:heliograph:problem:outcome-unknown, 4",
+        "503, proxy, 4",
+        "503, urn:heliograph:problem:not-available, 3",
+        "409, urn:heliograph:problem:not-published, 1"
+    })
+    void when_a_call_fails_then_the_exit_code_says_whether_it_may_have_been_applied(
+            int status, String type, int exitCode, @TempDir Path files) throws Exception {
+        HttpServer node = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        node.createContext("/", exchange -> {
+            exchange.getRequestBody().readAllBytes();
+            if (status > 0) {
+                exchange.sendResponseHeaders(status, 0);
+                exchange.getResponseBody().write(("{\"type\":\"" + type + "\"}").getBytes(StandardCharsets.UTF_8));
+            }
+            exchange.close();
+        });
+        node.start();
+        try {
+            Files.writeString(
+                    files.resolve("cli.yaml"),
+                    "endpoints: [http://127.0.0.1:" + node.getAddress().getPort() + "]\n");
+            Map<String, String> once = Map.of("HELIOGRAPH_CLI", files.toString(), "HELIOGRAPH_SECONDS", "0");
+            assertThat(run(once, "heliograph-publish", "a", "db1:1").exitCode()).isEqualTo(exitCode);
+        } finally {
+            node.stop(0);
+        }
     }
 }

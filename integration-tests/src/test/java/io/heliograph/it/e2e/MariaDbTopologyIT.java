@@ -197,7 +197,7 @@ class MariaDbTopologyIT {
         databases.replace(2);
         awaitCondition("split-brain");
         // server 2 is writable, so a hook that fell back to publish would succeed
-        assertThat(runHook("orders", address(2))).isEqualTo(4);
+        assertThat(runHook("orders", address(2))).isEqualTo(1);
         server(3).restart();
         // it is the first replica that is seen to have lost the master
         await("empty keys").atMost(SOON).until(this::isBlank);
@@ -254,7 +254,7 @@ class MariaDbTopologyIT {
         JsonResponse refused = reportPromotion(address(3));
         assertThat(refused.status()).isEqualTo(409);
         assertThat(refused.body().path("detail").asText()).contains("is read-only");
-        assertThat(runHook(address(1), address(3))).isEqualTo(4);
+        assertThat(runHook(address(1), address(3))).isEqualTo(1);
 
         server(1).stop();
         run(3, "stop slave", "set global read_only = 0"); // its source is still configured

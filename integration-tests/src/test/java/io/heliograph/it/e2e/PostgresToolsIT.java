@@ -34,8 +34,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * The real Patroni and repmgr run the hooks, with the settings and commands of the guide. Heliograph does not monitor
- * the cluster, so only a hook can publish a primary.
+ * The real Patroni and repmgr run the hooks, with the settings and commands of the guide. The tests of upgrades leave
+ * monitoring off, so that only a hook can publish a primary.
  */
 class PostgresToolsIT {
     private static final String GUIDE = Documentation.read("docs/how-to/connect/failover-tools.md");
@@ -64,6 +64,14 @@ class PostgresToolsIT {
     private final HeliographGroup group = HeliographGroup.builder()
             .nodes("a")
             .storeFor("a", Stores.consul("consul", consul))
+            .topology(Map.of(
+                    "postgresql",
+                    Map.of(
+                            "user",
+                            "heliograph_monitor",
+                            "password-file",
+                            Files.writeString(postgres.home().resolve("monitor.password"), "secret")
+                                    .toString())))
             .withAuthentication(credentials)
             .start();
 
@@ -158,6 +166,52 @@ class PostgresToolsIT {
         awaitPublished(db2);
     }
 
+    @Test
+    void when_the_hook_never_arrives_then_the_monitoring_of_the_guide_notices_the_promotion() throws IOException {
+        configureRepmgr(db1);
+        configureRepmgr(db2);
+        initdb(db1);
+        start(db1);
+        repmgr(db1, "primary register");
+        addStandby(db1, db2);
+        monitor();
+        postgres.run(documented("sudo -u postgres heliograph-repmgr", db1));
+
+        postgres.write("write.token", "expired");
+        postgres.crash(db1.name());
+        repmgr(db2, "standby promote");
+
+        awaitPublished(db2);
+        postgres.write("write.token", hookToken);
+        postgres.run(documented("sudo -u postgres heliograph-repmgr", db2));
+    }
+
+    @Test
+    void when_the_cluster_is_monitored_then_a_switchover_of_patroni_is_published() throws IOException {
+        try (EtcdServer etcd = EtcdServer.start()) {
+            patroni(db1, etcd).start();
+            awaitPublished(db1);
+            patroni(db2, etcd).start();
+            awaitPatroniCandidate(db2);
+            monitor();
+
+            switchOverWithPatroni(db2);
+
+            postgres.run(patroniApi(db2) + documented("sudo -u postgres heliograph-patroni", db2));
+        }
+    }
+
+    private void monitor() {
+        postgres.run("psql -p " + db1.port() + " -c 'create role heliograph_monitor login in role pg_read_all_stats'");
+        heliograph(documented("heliograph cluster add orders 10.0.0.1", db1).replace("10.0.0.2:5432", db2.address()));
+        await("a healthy cluster").untilAsserted(() -> assertThat(group.node("a")
+                        .get("/v1/clusters/orders/topology")
+                        .body()
+                        .path("condition")
+                        .asText())
+                .isEqualTo("none"));
+    }
+
     /** The guide's code block that begins with this text, with the server's address and the test's paths. */
     private String documented(String beginning, Server server) {
         return Pattern.compile("(?<=```(yaml)?\n)" + Pattern.quote(beginning) + "[^`]*")
@@ -245,12 +299,16 @@ class PostgresToolsIT {
         postgres.run(repmgr + " -f " + server.name() + ".conf " + arguments);
     }
 
-    private void failOverWithRepmgr(Server primary, Server replica) {
+    private void addStandby(Server primary, Server replica) {
         postgres.run("rm -rf " + replica.name());
         repmgr(replica, "standby clone --fast-checkpoint -h 127.0.0.1 -U postgres -d postgres -p " + primary.port());
         start(replica);
         awaitStreaming(replica);
         repmgr(replica, "standby register --force --wait-sync");
+    }
+
+    private void failOverWithRepmgr(Server primary, Server replica) {
+        addStandby(primary, replica);
         postgres.crash(primary.name());
         repmgr(replica, "standby promote");
         awaitPublished(replica);
@@ -280,8 +338,12 @@ class PostgresToolsIT {
     }
 
     private void resetGeneration(Server published) {
-        List<String> words = new ArrayList<>(List.of(
-                documented("heliograph cluster remove", published).strip().split(" ")));
+        heliograph(documented("heliograph cluster remove", published));
+        assertPublished(published);
+    }
+
+    private void heliograph(String line) {
+        List<String> words = new ArrayList<>(List.of(line.strip().split(" ")));
         words.add("--ca=" + credentials.ca());
         CliResult result = Distribution.cli(
                 words.subList(1, words.size()),
@@ -289,7 +351,6 @@ class PostgresToolsIT {
                         "HELIOGRAPH_ENDPOINTS", group.node("a").httpUri().toString(),
                         "HELIOGRAPH_TOKEN", credentials.bearer()));
         assertThat(result.exitCode()).as(result.toString()).isZero();
-        assertPublished(published);
     }
 
     /** The generation that the last hook has sent. Only a rejection shows it. */

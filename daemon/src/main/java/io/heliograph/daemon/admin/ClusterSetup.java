@@ -147,10 +147,8 @@ public record ClusterSetup(
     private static WriteOutcome combined(String alias, WriteOutcome.Committed added, WriteOutcome configured) {
         if (configured instanceof WriteOutcome.Refused refused && refused.reason() == Reason.UNKNOWN_CLUSTER) {
             return removedMeanwhile(alias);
-        } else if (added.changed() && configured instanceof WriteOutcome.Unavailable unavailable) {
-            // not a 503: clients would repeat the request, although it has registered the cluster
-            return new WriteOutcome.Refused(
-                    "automatic failover of " + alias + " was not enabled: " + unavailable.message());
+        } else if (added.changed() && !(configured instanceof WriteOutcome.Committed)) {
+            return configured.after(alias + " was registered without automatic failover");
         }
         return configured instanceof WriteOutcome.Committed second
                 ? new WriteOutcome.Committed(

@@ -68,7 +68,7 @@ final class AdoptCommand extends ClientCommand {
             }
         }
         if (!dryRun) {
-            adopt(api, foreign);
+            adopt(api, foreign, newEpoch);
         }
         if (!printedAsJson(response)) {
             print(rows, group);
@@ -113,14 +113,21 @@ final class AdoptCommand extends ClientCommand {
         return rows;
     }
 
-    private void adopt(ApiClient api, List<String> foreign) {
+    private void adopt(ApiClient api, List<String> foreign, long newEpoch) {
+        List<String> changes = new ArrayList<>();
+        if (newEpoch > 0) {
+            changes.add("the epoch was raised to " + newEpoch);
+        }
         int number = 0;
         for (String name : foreign) {
             number++;
             try (Progress progress =
                     progress("adopting store " + name + " (" + number + " of " + foreign.size() + ")")) {
                 api.call("POST", "/v1/stores/" + ApiClient.encoded(name) + "/adopt", ApiClient.object());
+            } catch (CliException e) {
+                throw e.after(changes);
             }
+            changes.add("store " + name + " was adopted");
         }
     }
 

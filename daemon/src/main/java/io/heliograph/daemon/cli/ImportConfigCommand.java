@@ -160,7 +160,11 @@ final class ImportConfigCommand extends CliCommand {
             }
             Files.writeString(target, text);
         } catch (IOException e) {
-            throw CliException.refused("cannot write to the directory of " + target + ": " + e);
+            throw CliException.refused("cannot write to the directory of " + target + ": " + e)
+                    .after(files.stream()
+                            .filter(Files::exists)
+                            .map(each -> each + " was created")
+                            .toList());
         }
     }
 }

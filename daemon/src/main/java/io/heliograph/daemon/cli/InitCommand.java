@@ -9,10 +9,15 @@ import io.heliograph.daemon.config.Deployment.Node;
 import io.heliograph.daemon.node.DiskFailure;
 import io.heliograph.daemon.node.StartupException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -88,6 +93,7 @@ final class InitCommand extends CliCommand {
         Path target = directory == null ? Path.of(group) : directory;
         Deployment deployment;
         List<Node> created;
+        Map<Path, FileTime> before = files(target);
         try {
             deployment =
                     Deployment.of(group, nodes, dataDir, new Deployment.DatabaseTrust(databaseCa, trustsServerKeys));
@@ -95,13 +101,17 @@ final class InitCommand extends CliCommand {
             DiskFailure.probe(target, (nodes.size() + 1) * BYTES_PER_NODE);
             created = deployment.write(target, renew);
             if (settings != null) {
-                Deployment.copyCliFiles(target, settings);
+                configureCli(target, settings);
             }
         } catch (IllegalArgumentException | ConfigurationException e) {
             throw CliException.usage(String.valueOf(e.getMessage()));
         } catch (IOException e) {
             DiskFailure.throwIfCause(target, e);
-            throw CliException.refused("cannot create the files in " + target + ": " + e);
+            throw CliException.refused("cannot create the files in " + target + ": " + e)
+                    .after(files(target).entrySet().stream()
+                            .filter(file -> !file.getValue().equals(before.get(file.getKey())))
+                            .map(file -> target.relativize(file.getKey()) + " was written")
+                            .toList());
         }
         List<String> ids = created.stream().map(Node::id).toList();
         List<String> next = next(target, deployment.nodes(), created);
@@ -113,6 +123,28 @@ final class InitCommand extends CliCommand {
                     + (renew ? ", renewed all certificates" : ""));
             next.forEach(line -> printLine("  " + line));
         });
+    }
+
+    /** When each file of the group was last written; empty if the directory is missing or unreadable. */
+    private static Map<Path, FileTime> files(Path target) {
+        Map<Path, FileTime> times = new TreeMap<>();
+        try (Stream<Path> paths = Files.walk(target, 2)) {
+            for (Path file : paths.filter(Files::isRegularFile).toList()) {
+                times.put(file, Files.getLastModifiedTime(file));
+            }
+            return times;
+        } catch (IOException | UncheckedIOException e) {
+            return Map.of();
+        }
+    }
+
+    private static void configureCli(Path target, Path settings) {
+        try {
+            Deployment.copyCliFiles(target, settings);
+        } catch (IOException e) {
+            throw CliException.refused("--configure-cli cannot write to " + settings + ": " + e)
+                    .after(List.of("the files in " + target + " are complete"));
+        }
     }
 
     /** The user's settings directory; refuses one with the settings of another group. */

@@ -60,7 +60,8 @@ import picocli.CommandLine.TypeConversionException;
             "2:The command line or the configuration is invalid.",
             "3:No node was reachable, or there was no quorum. Nothing was changed.",
             "4:The change may have been made (outcome unknown). Check before you repeat it.",
-            "5:The command apply failed for some clusters, and applied the others.",
+            "5:The command failed halfway. Its output says what it has changed.",
+            "6:The change is committed, but not delivered everywhere yet. Delivery continues.",
             "10:The node's data is corrupted, or its disk is full or read-only.",
             "11:The node's state machine failed, or its state differs from that of the majority.",
             "12:The node has no data, and its configuration lists no other member to join.",
@@ -142,19 +143,18 @@ public final class Main extends ClientCommand {
         Console console = new Console(out, err, CliEnvironment.ofProcess());
         int exitCode = run(arguments, console);
         if (out.checkError() && output.isIncomplete() && exitCode == ExitCodes.DONE) {
-            console.printError(CliException.refused("the command succeeded, but the output could not be written"));
-            exitCode = ExitCodes.REFUSED;
+            exitCode = console.fail(CliException.refused("the command succeeded, but the output could not be written"));
         }
         System.exit(exitCode);
     }
 
     static int run(String[] arguments, Console console) {
         console.json(asksForJson(arguments));
+        console.check(asksForCheck(arguments));
         for (String argument : arguments) {
             if (argument.indexOf(REPLACEMENT) >= 0) {
-                console.printError(
+                return console.fail(
                         CliException.usage("cannot decode '" + argument + "' in this locale; set LC_ALL=C.UTF-8"));
-                return ExitCodes.USAGE;
             }
         }
         return commandLine(console, CommandRegistry.among(arguments)).execute(arguments);
@@ -201,14 +201,23 @@ public final class Main extends ClientCommand {
                         && words.get(option + 1).equals("json"));
     }
 
+    /** Whether this is {@code status --check}, even if the other arguments cannot be parsed. */
+    private static boolean asksForCheck(String[] arguments) {
+        List<String> words = Arrays.asList(arguments);
+        return words.contains("--check")
+                && words.stream()
+                        .filter(CommandRegistry.NAMES::contains)
+                        .limit(1)
+                        .allMatch("status"::equals);
+    }
+
     private static int failed(Exception failure, Object command, Console console) {
         CliException known = explain(failure);
         if (command instanceof CliCommand cli) {
             cli.applyOutputFormat();
             known = new CliException(known.exitCode(), cli.withOptionNames(known.message()), known.response());
         }
-        console.printError(known);
-        return known.exitCode();
+        return console.fail(known);
     }
 
     private static CliException explain(Exception failure) {
@@ -230,9 +239,8 @@ public final class Main extends ClientCommand {
                 .findFirst()
                 .flatMap(word -> suggestion(command.getCommandSpec(), word.split("=", 2)[0]))
                 .orElse(String.valueOf(failure.getMessage()));
-        console.printError(CliException.usage(
+        return console.fail(CliException.usage(
                 SafeText.line(message) + (message.endsWith("?") ? " See " : "; see ") + name + " --help"));
-        return ExitCodes.USAGE;
     }
 
     /** The error message for an argument that {@code command} does not know; empty if there is nothing to suggest. */

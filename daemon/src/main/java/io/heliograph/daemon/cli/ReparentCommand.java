@@ -8,6 +8,7 @@ import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Progress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Base class of {@code heliograph switchover} and {@code heliograph failover}. */
-abstract class ReparentCommand extends ClientCommand {
+abstract class ReparentCommand extends WriteCommand {
 
     /** Longer than the server waits for the promotion. */
     static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -58,20 +59,28 @@ abstract class ReparentCommand extends ClientCommand {
     abstract RequestBody addOverrides(RequestBody body);
 
     @Override
+    Duration requestTimeout() {
+        return TIMEOUT;
+    }
+
+    @Override
     public Integer call() {
-        JsonNode response = send(dryRun);
+        ApiClient.Response sent = send(dryRun);
+        JsonNode response = sent.body();
         if (!printedAsJson(response)) {
             print(response, dryRun);
         }
-        return response.path("blockers").isEmpty() ? ExitCodes.DONE : ExitCodes.REFUSED;
+        if (!response.path("blockers").isEmpty()) {
+            return ExitCodes.REFUSED;
+        }
+        return dryRun ? ExitCodes.DONE : reportDelivery(sent);
     }
 
-    final JsonNode send(boolean isDryRun) {
+    final ApiClient.Response send(boolean isDryRun) {
         RequestBody body = new RequestBody()
                 .put("candidate", candidate)
                 .flag("dryRun", isDryRun)
                 .put("reason", reason);
-        ApiClient api = api(timeoutOr(TIMEOUT));
         Progress progress = progress(operation() + " of " + alias);
         // with JSON output, standard error is JSON too
         boolean showsSteps = !isDryRun && !isJson();
@@ -83,11 +92,12 @@ abstract class ReparentCommand extends ClientCommand {
             if (showsSteps) {
                 follower.start();
             }
-            JsonNode response = api.call(
+            ApiClient.Response response = send(
                     "POST",
                     ClusterCommand.path(alias) + "/" + operation(),
+                    Map.of(),
                     addOverrides(body).text());
-            report.accept(response);
+            report.accept(response.body());
             return response;
         } catch (CliException e) {
             ObjectNode problem = e.response();
@@ -231,7 +241,7 @@ abstract class ReparentCommand extends ClientCommand {
          * happen.
          */
         private String preview() {
-            JsonNode plan = send(true);
+            JsonNode plan = send(true).body();
             if (!plan.path("blockers").isEmpty()) {
                 throw CliException.refused(blocked(plan));
             }

@@ -77,7 +77,11 @@ final class SnapshotCommand {
             } catch (FileAlreadyExistsException e) {
                 throw CliException.refused(file + " already exists; nothing was written");
             } catch (IOException e) {
-                throw CliException.refused(file + " cannot be written: " + e);
+                throw CliException.refused(file + " cannot be written: " + e)
+                        .after(
+                                Files.exists(file)
+                                        ? List.of("the incomplete file " + file + " was created")
+                                        : List.of());
             }
             ObjectNode saved = ApiClient.object().put("file", file.toString()).put("bytes", bytes.length);
             return print(

@@ -24,8 +24,6 @@ final class StatusCommand extends ClientCommand {
     /** Severities by exit code of {@code --check}. */
     private static final List<String> CHECK_RESULTS = List.of("ok", "warning", "critical");
 
-    private static final int CHECK_UNKNOWN = 3;
-
     private static final String CLEAR = "\u001b[H\u001b[2J";
 
     @Option(
@@ -36,7 +34,8 @@ final class StatusCommand extends ClientCommand {
     @Option(
             names = "--check",
             description = "Act as a monitoring plugin, and print only the worst problem. The exit code is 0 if"
-                    + " all is well, 1 for a warning, 2 for a critical problem, and 3 if the state is unknown.")
+                    + " all is well, 1 for a warning, 2 for a critical problem, and 3 if the state is unknown"
+                    + " or the command itself fails.")
     boolean check;
 
     @Override
@@ -65,31 +64,18 @@ final class StatusCommand extends ClientCommand {
 
     /** Follows the Nagios plugin API: one line of output, and exit codes 0 to 3. */
     private int check() {
-        boolean isJson = false;
-        try {
-            isJson = isJson();
-            JsonNode status = read(api());
-            JsonNode headline = status.path("headline");
-            int problems = status.path("problems").size();
-            if (!printedAsJson(status)) {
-                printCheck(ProblemText.severity(headline) + (problems > 1 ? " (1 of " + problems + " problems)" : "")
-                        + ": " + headline.path("text").asText()
-                        + (problems == 0 ? "" : ProblemText.summary(status.at("/problems/0"))));
-            }
-            int result = CHECK_RESULTS.indexOf(headline.path("severity").asText());
-            return result < 0 ? CHECK_UNKNOWN : result;
-        } catch (CliException e) {
-            if (isJson) {
-                throw new CliException(CHECK_UNKNOWN, e.message(), e.response());
-            }
-            printCheck("UNKNOWN: " + e.message());
-            return CHECK_UNKNOWN;
+        JsonNode status = read(api());
+        JsonNode headline = status.path("headline");
+        int problems = status.path("problems").size();
+        if (!printedAsJson(status)) {
+            console()
+                    .printCheck(
+                            ProblemText.severity(headline) + (problems > 1 ? " (1 of " + problems + " problems)" : "")
+                                    + ": " + headline.path("text").asText()
+                                    + (problems == 0 ? "" : ProblemText.summary(status.at("/problems/0"))));
         }
-    }
-
-    /** In plugin output, {@code |} starts the performance data. */
-    private void printCheck(String line) {
-        printLine(line.replace('|', '/'));
+        int result = CHECK_RESULTS.indexOf(headline.path("severity").asText());
+        return result < 0 ? ExitCodes.CHECK_UNKNOWN : result;
     }
 
     private int show() {

@@ -182,7 +182,9 @@ final class TokenCommand implements Callable<Integer> {
             try {
                 SecretFileWriter.write(secretFile, bearer + "\n");
             } catch (IOException e) {
-                throw CliException.refused("cannot write " + secretFile + ": " + e.getMessage());
+                throw CliException.refused("cannot write " + secretFile + ": " + e.getMessage()
+                                + "; the secret is lost, so revoke the token and create it again")
+                        .after(List.of("the token '" + name + "' was created"));
             }
         }
 
@@ -252,12 +254,12 @@ final class TokenCommand implements Callable<Integer> {
             if (file == null) {
                 JsonNode revoked = api().call("DELETE", PATH + "/" + ApiClient.encoded(name), "");
                 if (!revoked.path("notAsked").isEmpty()) {
-                    console()
-                            .printNote(
-                                    "revoked; but these nodes did not respond, and their tokens files may have another token '"
-                                            + name + "': "
-                                            + String.join(" ", ApiClient.strings(revoked.path("notAsked")))
-                                            + "; repeat the command when they are up");
+                    throw new CliException(
+                            ExitCodes.NOT_DELIVERED,
+                            "revoked; but these nodes did not respond, and their tokens files may have another token '"
+                                    + name + "': "
+                                    + String.join(" ", ApiClient.strings(revoked.path("notAsked")))
+                                    + "; repeat the command when they are up");
                 }
                 return ExitCodes.DONE;
             }

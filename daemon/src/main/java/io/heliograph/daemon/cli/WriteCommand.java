@@ -2,6 +2,7 @@ package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
+import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Progress;
 import io.heliograph.daemon.cli.terminal.Table;
@@ -28,11 +29,10 @@ abstract class WriteCommand extends ClientCommand {
     @Option(
             names = "--wait",
             paramLabel = "LEVEL",
-            description = "What to wait for. With committed (the default), the command returns when a majority of"
-                    + " the nodes has saved the change. With local, quorum or all, it also waits until the"
-                    + " change is in the stores of this node, of a majority of the nodes, or of all nodes. If"
-                    + " that takes longer than --timeout (here 5s by default), the command still exits with 0,"
-                    + " and delivery continues.")
+            description = "Which stores to wait for. With committed (the default), the command waits for no store."
+                    + " With local, quorum or all, it waits until the change is in the stores of this node, of a"
+                    + " majority of the nodes, or of all nodes. If that takes longer than --timeout (here 5s by"
+                    + " default), the command exits with 6. The change stays committed, and delivery continues.")
     Wait wait = Wait.committed;
 
     /** How long the commit may take, unless {@code --timeout} is given. */
@@ -49,33 +49,48 @@ abstract class WriteCommand extends ClientCommand {
      * @param query further query parameters; values need no encoding
      */
     int write(String method, String path, Map<String, String> query, String body) {
-        if (wait == Wait.committed) {
-            print(send(api(timeoutOr(requestTimeout())), method, path + text(query), body, "waiting for a quorum")
-                    .body());
-            return ExitCodes.DONE;
+        String task = wait == Wait.committed
+                ? "waiting for a quorum"
+                : "waiting for delivery (" + wait + "), at most " + Durations.text(deliveryTimeout());
+        ApiClient.Response response;
+        try (Progress progress = progress(task)) {
+            response = send(method, path, query, body);
         }
-        Duration limit = timeoutOr(DEFAULT_DELIVERY_TIMEOUT);
+        print(response.body());
+        return reportDelivery(response);
+    }
+
+    private Duration deliveryTimeout() {
+        return timeoutOr(DEFAULT_DELIVERY_TIMEOUT);
+    }
+
+    /** Sends a write with the query parameters for {@code --wait}. */
+    final ApiClient.Response send(String method, String path, Map<String, String> query, String body) {
+        if (wait == Wait.committed) {
+            return api(timeoutOr(requestTimeout())).send(method, path + text(query), body);
+        }
         Map<String, String> all = new LinkedHashMap<>(query);
         all.put("wait", wait.name());
-        all.put("timeout", Durations.text(limit));
-        String task = "waiting for delivery (" + wait + "), at most " + Durations.text(limit);
-        ApiClient.Response response = send(api(limit.plus(requestTimeout())), method, path + text(all), body, task);
-        print(response.body());
-        if (!isJson()) {
+        all.put("timeout", Durations.text(deliveryTimeout()));
+        return api(deliveryTimeout().plus(requestTimeout())).send(method, path + text(all), body);
+    }
+
+    /**
+     * Prints the state of delivery if {@code --wait} requests it, and returns {@link ExitCodes#DONE}.
+     *
+     * @throws CliException with {@link ExitCodes#NOT_DELIVERED} if the wait has ended before the delivery
+     */
+    final int reportDelivery(ApiClient.Response response) {
+        if (wait != Wait.committed && !isJson()) {
             printDelivered(response.body());
         }
         if (response.status() == 202) {
-            console()
-                    .printNote("committed, but not delivered (" + wait + ") within " + Durations.text(limit)
+            throw new CliException(
+                    ExitCodes.NOT_DELIVERED,
+                    "committed, but not delivered (" + wait + ") within " + Durations.text(deliveryTimeout())
                             + "; delivery continues, see heliograph status");
         }
         return ExitCodes.DONE;
-    }
-
-    private ApiClient.Response send(ApiClient api, String method, String target, String body, String task) {
-        try (Progress progress = progress(task)) {
-            return api.send(method, target, body);
-        }
     }
 
     private static String text(Map<String, String> query) {

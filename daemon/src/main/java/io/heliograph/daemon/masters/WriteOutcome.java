@@ -108,6 +108,30 @@ public sealed interface WriteOutcome {
      */
     record Unknown(String message) implements WriteOutcome {}
 
+    /**
+     * A request of several writes has failed after one of them was committed. Clients must not repeat it unchecked.
+     *
+     * @param message one line for the operator, which says what was changed and what failed
+     * @param problems the causes, one line each; empty if the message has them
+     */
+    record Partial(String message, List<String> problems) implements WriteOutcome {}
+
+    /**
+     * This outcome as that of a request which has already committed another write. A success stays as it is.
+     *
+     * @param change a clause that names the earlier write, such as "orders was registered"
+     */
+    default WriteOutcome after(String change) {
+        String prefix = change + ", but the next step failed: ";
+        if (this instanceof Refusal refusal) {
+            return new Partial(
+                    prefix + refusal.message(), refusal instanceof Refused refused ? refused.problems() : List.of());
+        } else if (this instanceof Unavailable unavailable) {
+            return new Partial(prefix + unavailable.message(), List.of());
+        }
+        return this instanceof Unknown unknown ? new Unknown(prefix + unknown.message()) : this;
+    }
+
     /** A value of the request is invalid, or contradicts another one; nothing was written. */
     record Invalid(String message) implements Refusal {}
 

@@ -406,7 +406,7 @@ class ApplyCommandTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"true, has removed the cluster", "false, automatic failover of orders was not enabled"})
+    @CsvSource({"true, has removed the cluster", "false, orders was registered without automatic failover"})
     void when_a_removal_or_an_election_interrupts_a_declaration_then_it_is_a_conflict(boolean isRemoval, String error)
             throws IOException {
         use(TestNode.monitoring());
@@ -427,6 +427,7 @@ class ApplyCommandTest {
 
             assertThat(reply.status()).isEqualTo(409);
             assertThat(reply.body()).contains(error);
+            assertThat(reply.json().path("outcome").asText()).isEqualTo(isRemoval ? "refused" : "partial");
         }
     }
 

@@ -353,4 +353,17 @@ class ClientCommandsTest {
         Run.at(server, "kv", "put", "a", "gr\uFFFD\uFFFDe").expectFailure(2, "cannot decode");
         assertThat(server.requests).isEmpty();
     }
+
+    @ParameterizedTest
+    @CsvSource({"503, 5", "504, 4"})
+    void when_adopt_fails_halfway_then_the_error_lists_its_changes(int status, int exitCode) {
+        server.respondAt(
+                        "/v1/epoch",
+                        "{'group':'g','epoch':1,'stores':{'a':{'epoch':7,'owner':'x'},'b':{'owner':'x'}}}"
+                                .replace('\'', '"'))
+                .respondAt("/v1/stores/a/adopt", "{}")
+                .respond(status, "{\"type\":\"urn:heliograph:problem:any\",\"detail\":\"b is down\"}");
+        Run.at(server, "adopt").expectFailure(exitCode, "raised to 8", "store a was adopted", "b is down");
+        assertThat(Run.at(server, "adopt", "-o", "json").err()).contains("raised to 8");
+    }
 }

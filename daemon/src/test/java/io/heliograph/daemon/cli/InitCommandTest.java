@@ -311,4 +311,26 @@ class InitCommandTest {
         assertThat(directory().resolve(id).resolve("heliograph.yaml"))
                 .hasSameTextualContentAs(Path.of("..", "deploy", "samples", id + ".yaml"));
     }
+
+    @Test
+    void when_init_fails_halfway_then_the_error_names_only_the_files_that_it_has_written() throws Exception {
+        init("dc1=10.0.1.5");
+        Files.writeString(directory().resolve("dc3"), "not a directory");
+        Run run = init("dc1=10.0.1.5", "dc2=10.0.2.5", "dc3=10.0.3.5");
+        run.expectFailure(ExitCodes.PARTIAL, "dc2/node.pem was written");
+        assertThat(run.err()).doesNotContain("dc1/");
+    }
+
+    @Test
+    void when_the_cli_cannot_be_configured_then_the_error_says_that_the_group_is_complete() throws Exception {
+        Files.writeString(parent.resolve(".config"), "not a directory");
+        Run.with(
+                        Map.of("HOME", parent.toString()),
+                        "init",
+                        "--configure-cli",
+                        "--group=g",
+                        "--directory=" + directory(),
+                        "dc1=10.0.1.5")
+                .expectFailure(ExitCodes.PARTIAL, "are complete", "--configure-cli");
+    }
 }

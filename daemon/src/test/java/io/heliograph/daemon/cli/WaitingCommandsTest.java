@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The option {@code --wait}. */
 class WaitingCommandsTest {
@@ -42,10 +44,10 @@ class WaitingCommandsTest {
     }
 
     @Test
-    void when_the_wait_times_out_then_stderr_says_so_and_the_exit_code_is_0() {
+    void when_the_wait_times_out_then_stderr_says_so_and_the_exit_code_is_6() {
         server.respond(202, WRITTEN.replace("DC1", "false"));
         Run run = Run.at(server, "submit", "--wait", "all");
-        assertThat(run.exitCode()).isZero();
+        assertThat(run.exitCode()).isEqualTo(6);
         assertThat(run.out()).contains("committed at revision 7", "dc1   consul    not yet");
         assertThat(run.err())
                 .isEqualToIgnoringNewLines("heliograph: committed, but not delivered (all) within 5s;"
@@ -53,7 +55,8 @@ class WaitingCommandsTest {
         assertThat(server.requests).containsExactly("POST /v1/submit?wait=all&timeout=5s");
         Run json = Run.at(server, "submit", "--wait", "all", "-o", "json");
         assertThat(json.out()).isEqualToIgnoringWhitespace(WRITTEN.replace("DC1", "false"));
-        assertThat(json.err()).contains("within 5s");
+        assertThat(json.err()).contains("within 5s", "\"exitCode\":6");
+        assertThat(json.exitCode()).isEqualTo(6);
     }
 
     @Test
@@ -79,5 +82,24 @@ class WaitingCommandsTest {
         Run.at(server, "submit", "--wait", "all", "--timeout", "0s").expectFailure(2, "--timeout");
         Run.at(server, "submit", "--timeout", "5x").expectFailure(2, "--timeout: '5x' is not a duration");
         assertThat(server.requests).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "publish a db1:1",
+                "cluster add a db1:1",
+                "cluster remove a --delete-keys",
+                "kv put a 1",
+                "kv delete a",
+                "switchover a",
+                "failover a --yes"
+            })
+    void when_any_command_waits_then_the_delivery_decides_its_exit_code(String command) {
+        String[] arguments = (command + " --wait all").split(" ");
+        server.respond(202, WRITTEN.replace("DC1", "false"));
+        Run.at(server, arguments).expectFailure(6, "not delivered");
+        server.respond(200, WRITTEN.replace("DC1", "true"));
+        assertThat(Run.at(server, arguments).exitCode()).isZero();
     }
 }

@@ -171,7 +171,7 @@ class DeliveryWaitIT {
     }
 
     @Test
-    void when_the_command_line_waits_then_it_prints_each_delivery_and_a_timeout_is_no_error() {
+    void when_the_command_line_waits_then_it_prints_each_delivery_and_a_timeout_exits_with_6() {
         registerEverywhere("cli");
         String endpoint = centres.node("dc1").httpUri().toString();
         CliResult good = centres.group.cli(
@@ -182,7 +182,7 @@ class DeliveryWaitIT {
         try {
             CliResult late = centres.group.cli(
                     "publish", "cli", "127.0.0.22:3306", "--wait", "all", "--timeout", "3s", "-e", endpoint);
-            assertThat(late.exitCode()).isZero();
+            assertThat(late.exitCode()).isEqualTo(6);
             assertThat(late.stderr()).contains("committed", "all", "3s");
             assertThat(late.stdout()).containsPattern("dc3 +internal +yes").containsPattern("dc3 +consul +no");
         } finally {

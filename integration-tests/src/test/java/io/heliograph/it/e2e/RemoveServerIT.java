@@ -129,6 +129,18 @@ class RemoveServerIT {
     }
 
     @Test
+    void when_a_replaced_replica_cannot_leave_then_the_error_says_that_its_replacement_was_added() throws Exception {
+        start(Product.MARIADB, 4, 3);
+        servers.run(3, "stop slave sql_thread");
+
+        JsonResponse failure =
+                follower().patch(CLUSTER, Map.of("addServers", addresses(4), "removeServers", addresses(3)));
+
+        assertThat(failure.body().toString()).contains("partly-applied", "were added", "no server was removed");
+        assertThat(topology().toString()).contains(servers.address(4));
+    }
+
+    @Test
     void when_the_leader_dies_during_a_removal_then_the_cluster_stays_protected_and_a_repetition_finishes_it()
             throws Exception {
         start(Product.MARIADB, 3, 3);

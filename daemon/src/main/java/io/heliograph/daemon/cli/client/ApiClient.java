@@ -293,8 +293,11 @@ public final class ApiClient {
                     : " does not allow this: ";
             throw new CliException(ExitCodes.REFUSED, endpoint + reason + detail, problem);
         }
+        boolean isPartial = body.path("outcome").asText().equals("partial");
         CliException failure = new CliException(
-                ExitCodes.of(status, detail), message(detail, strings(body.path("problems"))), problem);
+                isPartial ? ExitCodes.PARTIAL : ExitCodes.of(status, detail),
+                message(detail, strings(body.path("problems"))),
+                problem);
         boolean isRefused = body.path("outcome").asText().equals("refused")
                 || NOT_READY.contains(body.path("title").asText());
         boolean hasNoLeader = status == 500 && NO_LEADER.contains(detail);

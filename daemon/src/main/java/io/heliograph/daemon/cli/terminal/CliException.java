@@ -40,6 +40,21 @@ public final class CliException extends RuntimeException {
         return new CliException(ExitCodes.REFUSED, message);
     }
 
+    /**
+     * This failure as the end of a command that has already changed something. The exit code becomes
+     * {@link ExitCodes#PARTIAL}, unless the outcome of the failed step is unknown. The server's response is dropped,
+     * because it may say that nothing was changed.
+     *
+     * @param changes one clause for each change, such as "store consul was adopted"; if empty, returns this failure
+     */
+    public CliException after(List<String> changes) {
+        return changes.isEmpty()
+                ? this
+                : new CliException(
+                        exitCode == ExitCodes.UNKNOWN ? exitCode : ExitCodes.PARTIAL,
+                        String.join(", ", changes) + ", but the next step failed: " + message());
+    }
+
     /** A message with a heading, and one line per item below it. */
     public static String list(String heading, List<String> items) {
         return items.stream()

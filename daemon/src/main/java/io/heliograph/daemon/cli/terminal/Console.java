@@ -22,6 +22,7 @@ public final class Console {
     private final CliEnvironment environment;
     private final BufferedReader in = new BufferedReader(new InputStreamReader(System.in, Charset.defaultCharset()));
     private boolean isJson;
+    private boolean isCheck;
 
     public Console(PrintWriter out, PrintWriter err, CliEnvironment environment) {
         this.out = out;
@@ -44,6 +45,16 @@ public final class Console {
     /** Switches errors between JSON and text. */
     public void json(boolean enabled) {
         isJson = enabled;
+    }
+
+    /** Makes {@link #fail} report errors as a monitoring plugin does, for which 1 and 2 describe the service. */
+    public void check(boolean enabled) {
+        isCheck = enabled;
+    }
+
+    /** Prints the output of a monitoring plugin, in which {@code |} would start the performance data. */
+    public void printCheck(String line) {
+        printLine(line.replace('|', '/'));
     }
 
     public boolean usesColours() {
@@ -72,8 +83,18 @@ public final class Console {
         }
     }
 
-    /** Prints the reason why a command failed. */
-    public void printError(CliException failure) {
+    /** Prints the reason why a command failed, and returns the exit code of the process. */
+    public int fail(CliException failure) {
+        int exitCode = isCheck ? ExitCodes.CHECK_UNKNOWN : failure.exitCode();
+        if (isCheck && !isJson) {
+            printCheck("UNKNOWN: " + failure.message().replace("\n", "; "));
+        } else {
+            printError(failure, exitCode);
+        }
+        return exitCode;
+    }
+
+    private void printError(CliException failure, int exitCode) {
         List<String> lines = failure.message().lines().toList();
         if (isJson) {
             ObjectNode problem = failure.response() == null
@@ -82,7 +103,7 @@ public final class Console {
             if (!problem.has("detail")) {
                 problem.put("detail", String.join("; ", lines));
             }
-            problem.put("exitCode", failure.exitCode());
+            problem.put("exitCode", exitCode);
             if (lines.size() > 1 && failure.response() == null) {
                 ArrayNode problems = problem.putArray("problems");
                 lines.forEach(problems::add);

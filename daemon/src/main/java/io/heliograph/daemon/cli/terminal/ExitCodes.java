@@ -8,8 +8,14 @@ public final class ExitCodes {
     public static final int USAGE = 2;
     public static final int NOT_REACHABLE = 3;
     public static final int UNKNOWN = 4;
-    /** {@code apply} failed for some clusters; the others are as the file says. */
+    /** The command failed halfway, and its output says what it has changed. */
     public static final int PARTIAL = 5;
+
+    /** The change is committed, but has not reached every store or node that the command waited for. */
+    public static final int NOT_DELIVERED = 6;
+
+    /** Any error of {@code status --check} itself (Nagios plugin API, "Return Code"). */
+    public static final int CHECK_UNKNOWN = 3;
 
     private ExitCodes() {}
 

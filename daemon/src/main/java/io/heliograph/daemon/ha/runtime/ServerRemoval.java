@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
@@ -79,6 +80,7 @@ final class ServerRemoval {
                 ? removed.stream().filter(before::isReachable).toList()
                 : List.of();
         ClusterSettings expected = cluster.settings().orElseThrow();
+        UnaryOperator<WriteOutcome> failed = UnaryOperator.identity();
         if (!leaving.isEmpty()
                 && !cluster.policy()
                         .semiSync()
@@ -86,20 +88,25 @@ final class ServerRemoval {
                         .containsAll(next.policy().semiSync().servers())) {
             expected = withOldAndNewServers(expected);
             WriteOutcome added = writes.configure(cluster, expected);
-            if (!(added instanceof WriteOutcome.Committed)) {
+            if (!(added instanceof WriteOutcome.Committed committed)) {
                 return added;
+            }
+            if (committed.changed()) {
+                failed = outcome -> outcome.after("the new semi-sync replicas were added to " + cluster.alias());
             }
         }
         long until = System.currentTimeMillis() + MAINTENANCE.toMillis();
         try {
             List<HostPort> remaining = leave(leaving, until);
             if (!remaining.isEmpty() && !isForced) {
-                return new WriteOutcome.Refused(SetupText.hasNotLeft(cluster.alias(), remaining));
+                return failed.apply(new WriteOutcome.Refused(SetupText.hasNotLeft(cluster.alias(), remaining)));
             }
             ClusterView after = leaving.isEmpty() ? before : reader.apply(cluster);
             WriteOutcome outcome = writes.append(new Command.ConfigureCluster(
                     cluster.alias(), cluster.master().address(), expected, next));
-            return outcome instanceof WriteOutcome.Committed done ? report(done, removed, before, after) : outcome;
+            return outcome instanceof WriteOutcome.Committed done
+                    ? report(done, removed, before, after)
+                    : failed.apply(outcome);
         } finally {
             leaving.forEach(server -> endMaintenance(server, until));
         }

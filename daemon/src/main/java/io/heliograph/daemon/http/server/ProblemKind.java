@@ -37,6 +37,7 @@ public enum ProblemKind {
     METHOD_NOT_ALLOWED(405, "Method not allowed", "Use a method from the Allow header."),
     REQUEST_TIMEOUT(408, "Request timeout", "Nothing was changed. Retry, and send the body within 20 s."),
     CONFLICT(409, "Conflict", "Nothing was changed. Check the current state before you retry."),
+    PARTLY_APPLIED(409, "Partly applied", "Read in detail what was changed. Check the current state before you retry."),
     AMBIGUOUS_ADDRESS(409, "Ambiguous address", "Nothing was changed. Name the cluster by its alias."),
     NOT_PUBLISHED(
             409,

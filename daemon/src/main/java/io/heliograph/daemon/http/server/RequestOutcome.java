@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Outcome of a request to change state, for the audit log and the header {@value #HEADER}.
  *
- * @param word {@code committed}, {@code unchanged}, {@code refused}, {@code unknown}, {@code dry-run}, or {@code done}
- *     when the request was not a write to the log
+ * @param word {@code committed}, {@code unchanged}, {@code refused}, {@code partial}, {@code unknown},
+ *     {@code dry-run}, or {@code done} when the request was not a write to the log
  * @param revision of the write, 0 for none
  */
 public record RequestOutcome(String word, long revision) {
@@ -36,6 +36,9 @@ public record RequestOutcome(String word, long revision) {
         }
         if (outcome instanceof WriteOutcome.MembersChanged members) {
             return new RequestOutcome(members.changed() ? "committed" : "unchanged", 0);
+        }
+        if (outcome instanceof WriteOutcome.Partial) {
+            return new RequestOutcome("partial", 0);
         }
         return new RequestOutcome(outcome instanceof WriteOutcome.Unknown ? "unknown" : "refused", 0);
     }

@@ -17,6 +17,8 @@ import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.http.write.NotCommitted;
+import io.heliograph.daemon.http.write.WaitOptions;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.json.Range;
 import io.heliograph.daemon.json.RequestSchema;
@@ -148,6 +150,7 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
 
     private CompletableFuture<ApiResponse> reparent(
             ApiRequest request, Request wanted, Guarded body, Set<String> allowedUsers, long maxLost) {
+        WaitOptions wait = WaitOptions.of(request);
         RegisteredCluster cluster = node.cluster(request.path("alias"));
         String alias = cluster.alias();
         HostPort master = cluster.master().address();
@@ -186,7 +189,7 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
         return begun instanceof WriteOutcome.Committed committed
                 ? awaitPromotion(node, alias, committed.revision().index())
                         .thenCompose(reparent -> awaitOutcome(alias, reparent, end))
-                        .thenApply(reparent -> result(alias, operation, planned, reparent))
+                        .thenCompose(reparent -> result(alias, operation, planned, reparent, wait))
                 : CompletableFuture.completedFuture(writes.render(begun));
     }
 
@@ -216,30 +219,39 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
                         inTime -> Objects.requireNonNullElse(find(node, alias, promoted.id()), promoted));
     }
 
-    private ApiResponse result(String alias, String operation, Summary planned, @Nullable Reparent reparent) {
+    private CompletableFuture<ApiResponse> result(
+            String alias, String operation, Summary planned, @Nullable Reparent reparent, WaitOptions wait) {
         if (reparent == null) {
-            return ProblemKind.CONFLICT.response(
-                    operation + " was superseded by another change; see heliograph cluster show " + alias);
+            return CompletableFuture.completedFuture(ProblemKind.PARTLY_APPLIED.response(
+                    operation + " had begun, but was superseded by another change; see heliograph cluster show "
+                            + alias,
+                    NotCommitted.PARTIAL));
         }
         TimelineJson steps = TimelineJson.of(reparent.timeline());
         if (Reparents.isPending(reparent)) {
-            return ProblemKind.OUTCOME_UNKNOWN.response(
+            return CompletableFuture.completedFuture(ProblemKind.OUTCOME_UNKNOWN.response(
                     operation + " is still running; heliograph cluster show " + alias
                             + " says what it waits for, and heliograph abort " + alias + " ends it",
                     planned,
-                    steps);
+                    steps));
         }
         Optional<String> failure = Reparents.failure(operation, alias, reparent);
         if (failure.isPresent()) {
-            return ProblemKind.CONFLICT.response(failure.get(), planned, steps);
+            boolean hasSameMaster = reparent.to().equals(reparent.from());
+            return CompletableFuture.completedFuture(
+                    hasSameMaster
+                            ? ProblemKind.CONFLICT.response(failure.get(), planned, steps)
+                            : ProblemKind.PARTLY_APPLIED.response(failure.get(), NotCommitted.PARTIAL, planned, steps));
         }
         List<String> warnings = new ArrayList<>(planned.warnings());
         Reparents.postPromoteWarning(alias, reparent, hasPostPromoteHook()).ifPresent(warnings::add);
-        return ApiResponse.ok(new Completed(
+        RegisteredCluster cluster = node.cluster(alias);
+        Completed completed = new Completed(
                 new Summary(alias, reparent.from(), reparent.to(), planned.lostTransactions(), warnings, List.of()),
                 steps,
                 reparent.reason(),
-                node.cluster(alias).revision().value()));
+                cluster.revision().value());
+        return writes.awaitDelivery(service.unchanged(cluster), wait, completed);
     }
 
     private boolean hasPostPromoteHook() {

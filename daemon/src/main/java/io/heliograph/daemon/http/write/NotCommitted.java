@@ -15,4 +15,5 @@ import org.jspecify.annotations.Nullable;
 public record NotCommitted(String outcome, @JsonInclude(Include.NON_NULL) @Nullable HostPort actual) {
     public static final NotCommitted REFUSED = new NotCommitted("refused", null);
     public static final NotCommitted UNKNOWN = new NotCommitted("unknown", null);
+    public static final NotCommitted PARTIAL = new NotCommitted("partial", null);
 }

@@ -40,7 +40,7 @@ public record WaitOptions(Level level, Duration timeout) {
      *
      * @throws HttpProblem 400 naming the invalid parameter
      */
-    static WaitOptions of(ApiRequest request) {
+    public static WaitOptions of(ApiRequest request) {
         return new WaitOptions(
                 request.query("wait").map(WaitOptions::level).orElse(Level.COMMITTED),
                 request.query("timeout").map(WaitOptions::timeout).orElse(DEFAULT_TIMEOUT));

@@ -35,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -73,6 +74,11 @@ public final class WriteHandler {
             @JsonInclude(Include.NON_NULL) @Nullable LazyList<String> deleted,
             @JsonInclude(Include.NON_EMPTY) List<String> warnings,
             @JsonInclude(Include.NON_EMPTY) List<String> serverChanges,
+            Map<String, Map<String, Boolean>> delivered,
+            @JsonInclude(Include.NON_NULL) @Nullable List<String> unreachable) {}
+
+    @ResponseSchema(value = "ReparentResult", isPart = true)
+    record Deliveries(
             Map<String, Map<String, Boolean>> delivered,
             @JsonInclude(Include.NON_NULL) @Nullable List<String> unreachable) {}
 
@@ -173,7 +179,7 @@ public final class WriteHandler {
             WriteOutcome outcome = commit(request, write);
             response =
                     outcome instanceof Committed committed && !committed.heads().isEmpty()
-                            ? await(committed, options)
+                            ? await(committed, options, written -> written)
                             : CompletableFuture.completedFuture(render(outcome));
         } catch (RuntimeException e) {
             permits.release();
@@ -182,7 +188,21 @@ public final class WriteHandler {
         return response.whenComplete((done, failure) -> permits.release());
     }
 
-    private CompletableFuture<ApiResponse> await(Committed committed, WaitOptions options) {
+    /**
+     * Waits for the delivery of a master that a switchover or failover has published. Does not block. The wait is
+     * exempt from {@link #MAX_WAITS}, because it is too late to reject the request.
+     *
+     * @return {@code result} with the status 200 or 202; after a wait, with {@code delivered} and {@code unreachable}
+     */
+    public CompletableFuture<ApiResponse> awaitDelivery(Committed published, WaitOptions options, Record result) {
+        return options.level() == Level.COMMITTED
+                ? CompletableFuture.completedFuture(ApiResponse.ok(result))
+                : await(published, options, written -> new Deliveries(written.delivered(), written.unreachable()))
+                        .thenApply(response -> response.withFields(result));
+    }
+
+    private CompletableFuture<ApiResponse> await(
+            Committed committed, WaitOptions options, Function<Written, Record> body) {
         DeliveryWait wait = new DeliveryWait(
                 options,
                 committed.heads(),
@@ -197,8 +217,8 @@ public final class WriteHandler {
         }
         return wait.start()
                 .whenComplete((reached, failure) -> waits.remove(wait))
-                .thenApply(reached ->
-                        ApiResponse.json(reached ? 200 : 202, written(committed, wait.known(), wait.unreachable())));
+                .thenApply(reached -> ApiResponse.json(
+                        reached ? 200 : 202, body.apply(written(committed, wait.known(), wait.unreachable()))));
     }
 
     /** Ends every wait with 202; later writes do not wait. */
@@ -244,6 +264,10 @@ public final class WriteHandler {
         if (outcome instanceof Unknown unknown) {
             return ProblemKind.OUTCOME_UNKNOWN.response(
                     unknown.message() + "; the write may have been applied", NotCommitted.UNKNOWN);
+        }
+        if (outcome instanceof WriteOutcome.Partial partial) {
+            return ProblemKind.PARTLY_APPLIED.response(
+                    partial.message(), NotCommitted.PARTIAL, new ProblemKind.Causes(partial.problems()));
         }
         if (outcome instanceof WriteOutcome.Invalid invalid) {
             return ProblemKind.BAD_REQUEST.response(invalid.message());

@@ -462,6 +462,7 @@ paths:
         Responds when the new master accepts writes. 409 lists the blockers, or says why the switchover was aborted and the
         old master is writable again; 504 means that it is still running.
       x-role: write
+      parameters: [{ $ref: "#/components/parameters/wait" }, { $ref: "#/components/parameters/timeout" }]
       requestBody:
         required: true
         content:
@@ -478,6 +479,7 @@ paths:
               additionalProperties: false
       responses:
         "200": { description: "The completed switchover; for a dry run, the plan and its blockers.", content: { application/json: { schema: { $ref: "#/components/schemas/ReparentResult" } } } }
+        "202": { description: "Completed, but not delivered to the requested stores before the timeout.", content: { application/json: { schema: { $ref: "#/components/schemas/ReparentResult" } } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/clusters/{alias}/failover:
     parameters: [{ $ref: "#/components/parameters/alias" }]
@@ -489,6 +491,7 @@ paths:
         accepts writes. 409 lists the blockers; 504 means that the failover is still running. A body with master is 400: to
         publish a master, use PUT /v1/clusters/{alias}/master.
       x-role: write
+      parameters: [{ $ref: "#/components/parameters/wait" }, { $ref: "#/components/parameters/timeout" }]
       requestBody:
         required: true
         content:
@@ -506,6 +509,7 @@ paths:
               additionalProperties: false
       responses:
         "200": { description: "The completed failover; for a dry run, the plan and its blockers.", content: { application/json: { schema: { $ref: "#/components/schemas/ReparentResult" } } } }
+        "202": { description: "Completed, but not delivered to the requested stores before the timeout.", content: { application/json: { schema: { $ref: "#/components/schemas/ReparentResult" } } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/clusters/{alias}/abort:
     parameters: [{ $ref: "#/components/parameters/alias" }]
@@ -949,7 +953,7 @@ components:
         status: { type: integer, minimum: 400, maximum: 599 }
         detail: { type: string, minLength: 1, description: What happened. }
         next: { type: string, minLength: 1, description: What to do next. }
-        outcome: { enum: [refused, unknown] }
+        outcome: { enum: [refused, partial, unknown] }
         actual: { $ref: "#/components/schemas/HostPort" }
         problems: { description: "Errors in the configuration file, or the blockers of an operation.", type: array, items: { type: string } }
         server: { description: For a rebuild., $ref: "#/components/schemas/HostPort" }
@@ -1424,6 +1428,8 @@ components:
         lostTransactions: { type: integer, description: "For a failover, the transactions that this node saw on the master and the planned candidate had not received." }
         reason: { type: string }
         revision: { type: integer }
+        delivered: { description: "After a wait.", type: object, additionalProperties: { $ref: "#/components/schemas/StoreFlags" } }
+        unreachable: { description: "After a wait.", type: array, items: { type: string } }
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
         outageIsLowerBound: { $ref: "#/components/schemas/OutageIsLowerBound" }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }

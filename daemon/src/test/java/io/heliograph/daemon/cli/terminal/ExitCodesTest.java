@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Exit codes: 0 done, 1 refused, 2 invalid usage or configuration, 3 not reachable, 4 outcome unknown. */
+/** The exit codes that {@code docs/reference/cli.md} promises. */
 class ExitCodesTest {
 
     @TempDir
@@ -125,6 +125,7 @@ class ExitCodesTest {
                 "-c discover",
                 "-c",
                 "kv get",
+                "switchover status --check",
                 "publish a",
                 "snapshot",
                 "leader transfer",
@@ -182,5 +183,42 @@ class ExitCodesTest {
     @Test
     void when_the_server_has_no_configuration_then_it_exits_with_2() {
         Run.of("server", "--config", directory.resolve("nosuch").toString()).expectFailure(2, "there is no such file");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "status --check --timout 5s",
+                "status --nosuch --check",
+                "stauts --check",
+                "status --check -e",
+                "status --check --timeout soon",
+                "status --check \uFFFD"
+            })
+    void when_a_check_is_mistyped_then_its_result_is_unknown_instead_of_critical(String line) {
+        Run run = Run.of(line.split(" "));
+        assertThat(run.exitCode()).isEqualTo(3);
+        assertThat(run.out()).startsWith("UNKNOWN: ").hasLineCount(1);
+        Run json = Run.of(("-o json " + line).split(" "));
+        assertThat(json.exitCode()).isEqualTo(3);
+        assertThat(json.err()).contains("\"exitCode\":3");
+    }
+
+    @Test
+    void when_a_request_is_partly_applied_then_it_exits_with_5() {
+        server.respond(409, "{\"outcome\":\"partial\",\"detail\":\"db2:1 was published\"}");
+        Run.at(server, "switchover", "a").expectFailure(5, "db2:1 was published");
+    }
+
+    @Test
+    void when_the_secret_of_a_new_token_cannot_be_saved_then_the_error_says_that_the_token_exists() {
+        Run.at(server, "token", "create", "hook", "--role=read", "--secret-file=" + directory.resolve("no/file"))
+                .expectFailure(5, "'hook' was created", "revoke");
+    }
+
+    @Test
+    void when_a_revocation_misses_a_node_then_it_exits_with_6() {
+        server.respond(200, "{\"notAsked\":[\"dc3\"]}");
+        Run.at(server, "token", "revoke", "hook").expectFailure(6, "revoked", "dc3");
     }
 }

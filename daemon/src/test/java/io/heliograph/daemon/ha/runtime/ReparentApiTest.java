@@ -18,11 +18,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Switchover and failover through {@code /v1}, against a master and two replicas. */
@@ -223,5 +225,48 @@ class ReparentApiTest {
         JsonNode forced = post("orders/failover", "{'force':true}", 200);
         assertThat(forced.path("to").asText()).isEqualTo(two.address().toString());
         assertThat(forced.path("reason").asText()).startsWith("forced failover");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"switchover, local, 200", "switchover, all, 202", "failover, all, 202"})
+    void when_a_request_waits_for_delivery_then_a_node_that_is_down_makes_it_202(
+            String operation, String level, int status) {
+        node.log.members(List.of(node.log.members().get(0), new GroupMember("dc3", "10.0.0.3:1", "", false)));
+        node.delivery.open();
+        String path = "orders/" + operation;
+        String body = "{'ignore':['undeliverable']}";
+        if (operation.equals("failover")) {
+            body = "{'force':true}";
+            master.down();
+            await().atMost(Patience.seconds(20)).until(() -> post(path, "{'force':true,'dryRun':true}", 200)
+                    .path("blockers")
+                    .isEmpty());
+        }
+        post(path + "?wait=some", body, 400);
+        assertMasterUnchanged();
+
+        JsonNode result = post(path + "?wait=" + level + "&timeout=" + (status == 200 ? "30s" : "100ms"), body, status);
+
+        assertThat(result.path("timeline").findValuesAsText("type")).contains("promoted");
+        assertThat(result.path("delivered").has("dc3")).isTrue();
+    }
+
+    @Test
+    void when_a_switchover_is_aborted_after_its_publication_then_it_is_partly_applied() {
+        two.fault = sql -> sql.contains("read_only = 0") ? "error" : null;
+        CompletableFuture<JsonNode> response = CompletableFuture.supplyAsync(
+                () -> post("orders/switchover", "{'candidate':'" + two.address() + "'}", 409),
+                task -> new Thread(task).start());
+        await().atMost(Patience.seconds(20)).until(() -> node.client
+                .call("GET", "/v1/clusters/orders", "")
+                .json()
+                .path("master")
+                .asText()
+                .equals(two.address().toString()));
+
+        post("orders/abort", "{}", 200);
+
+        assertThat(response.join().path("outcome").asText()).isEqualTo("partial");
+        assertThat(response.join().toString()).contains("was published").doesNotContain("Nothing was changed");
     }
 }

@@ -9,6 +9,7 @@ import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.config.Defaults;
 import io.heliograph.daemon.config.Problem;
+import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.Client;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.raft.CommitOutcome;
@@ -87,6 +88,7 @@ class ProblemKindTest {
                 .isEqualTo(
                         switch (kind) {
                             case CONFLICT, NOT_AVAILABLE, UNKNOWN_TOKEN -> "refused";
+                            case PARTLY_APPLIED -> "partial";
                             case OUTCOME_UNKNOWN -> "unknown";
                             default -> "";
                         });
@@ -116,7 +118,7 @@ class ProblemKindTest {
             case NOT_FOUND, UNKNOWN_CLUSTER, UNKNOWN_KEY, UNKNOWN_STORE, UNKNOWN_MEMBER, UNKNOWN_TOKEN -> 404;
             case METHOD_NOT_ALLOWED -> 405;
             case REQUEST_TIMEOUT -> 408;
-            case CONFLICT, AMBIGUOUS_ADDRESS, NOT_PUBLISHED -> 409;
+            case CONFLICT, PARTLY_APPLIED, AMBIGUOUS_ADDRESS, NOT_PUBLISHED -> 409;
             case TOO_LARGE -> 413;
             case NOT_JSON -> 415;
             case NOT_HTTP -> 414;
@@ -145,6 +147,7 @@ class ProblemKindTest {
                     node.client.call("PUT", "/v1/clusters/orders", MASTER, Map.of("Sec-Fetch-Site", "cross-site")));
             case NOT_HTTP -> raw(node.port(), "GET /" + "x".repeat(20_000) + " HTTP/1.1\r\nHost: localhost\r\n\r\n");
             case CONFLICT -> conflict();
+            case PARTLY_APPLIED -> partlyApplied();
             case AMBIGUOUS_ADDRESS -> {
                 node.state.setMaster("a", "db1:1");
                 node.state.setMaster("b", "db1:1");
@@ -182,6 +185,20 @@ class ProblemKindTest {
         assertThat(put(MASTER).status()).as("the master of a known cluster").isEqualTo(200);
         assertThat(node.client.call("PUT", "/v1/clusters/new", MASTER).status()).isEqualTo(507);
         return rejected;
+    }
+
+    /** Registers a cluster whose replica is not ready for the requested automatic failover. */
+    private static Response partlyApplied() throws IOException {
+        try (FakeDatabase master = new FakeDatabase(1, true);
+                FakeDatabase replica = new FakeDatabase(2, true);
+                TestNode monitor = TestNode.monitoring()) {
+            replica.follow(master);
+            master.write();
+            replica.variables.put("log_bin", "OFF");
+            String declaration = "{\"servers\":[\"%s\",\"%s\"],\"autoFailover\":true}"
+                    .formatted(master.address(), replica.address());
+            return Response.of(monitor.client.call("PUT", "/v1/clusters/orders/declaration", declaration));
+        }
     }
 
     private Response conflict() {

@@ -221,4 +221,14 @@ class ExitCodesTest {
         server.respond(200, "{\"notAsked\":[\"dc3\"]}");
         Run.at(server, "token", "revoke", "hook").expectFailure(6, "revoked", "dc3");
     }
+
+    @ParameterizedTest
+    @CsvSource({"--watch, 2", "--check, 3"})
+    void when_java_is_missing_then_the_start_script_says_so(String option, int exitCode) throws Exception {
+        ProcessBuilder script = new ProcessBuilder("sh", "src/main/bin/heliograph", "status", option);
+        script.environment().put("JAVA_HOME", directory.toString());
+        Process process = script.start();
+        assertThat(process.getErrorStream().readAllBytes()).asString().contains("no Java found");
+        assertThat(process.waitFor()).isEqualTo(exitCode);
+    }
 }

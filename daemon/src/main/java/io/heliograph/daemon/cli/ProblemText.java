@@ -68,8 +68,10 @@ final class ProblemText {
                                 ? new Remedy.LastResort(
                                         last.path("step").asText(),
                                         last.path("command").asText(),
-                                        last.path("cost").asText())
-                                : null)
+                                        last.path("cost").asText(),
+                                        null)
+                                : null,
+                        null)
                 .afterMessage();
     }
 

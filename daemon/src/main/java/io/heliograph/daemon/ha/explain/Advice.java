@@ -1,6 +1,8 @@
 package io.heliograph.daemon.ha.explain;
 
 import io.heliograph.command.Remedy;
+import io.heliograph.command.Remedy.Action;
+import io.heliograph.command.Remedy.Action.Kind;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
@@ -54,9 +56,12 @@ public final class Advice {
             Remedy.of("Turn automatic failover on again, or shorten the semi-sync timeout of the master.");
     public static final Remedy RESUME_ALL = Remedy.of(
             "Check that no asynchronous cluster has a dead master. Then end the pause of all clusters.",
-            Commands.RESUME_ALL);
+            Commands.RESUME_ALL,
+            new Action(Kind.RESUME_ALL, null));
     public static final Remedy RESUME_AFTER_RESTORE = Remedy.of(
-            "Check that the group names the real master of every cluster. Then end the pause.", Commands.RESUME_ALL);
+            "Check that the group names the real master of every cluster. Then end the pause.",
+            Commands.RESUME_ALL,
+            new Action(Kind.RESUME_ALL, null));
     public static final Remedy FAILOVER_LIMIT = Remedy.of(
                     "Look for a common cause, such as a firewall, and bring the masters back.")
             .or(Remedy.ofLastResort(
@@ -117,15 +122,21 @@ public final class Advice {
     }
 
     public static Remedy endPause(String alias) {
-        return Remedy.of("End the pause.", Commands.resume(alias));
+        return Remedy.of("End the pause.", Commands.resume(alias), new Action(Kind.RESUME, null));
     }
 
     public static Remedy endMaintenance(HostPort server) {
-        return Remedy.of("End the maintenance of " + server + ".", Commands.endMaintenance(server));
+        return Remedy.of(
+                "End the maintenance of " + server + ".",
+                Commands.endMaintenance(server),
+                new Action(Kind.END_MAINTENANCE, server));
     }
 
     public static Remedy endCooldown(String alias) {
-        return Remedy.of("When you know why the last master failed, end the cooldown.", Commands.endCooldown(alias));
+        return Remedy.of(
+                "When you know why the last master failed, end the cooldown.",
+                Commands.endCooldown(alias),
+                new Action(Kind.ACKNOWLEDGE, null));
     }
 
     public static Remedy allowOtherDataCentres(String alias) {
@@ -133,7 +144,8 @@ public final class Advice {
     }
 
     public static Remedy abort(String alias) {
-        return Remedy.of("Remove that cause, or abort the operation.", Commands.abort(alias));
+        return Remedy.of(
+                "Remove that cause, or abort the operation.", Commands.abort(alias), new Action(Kind.ABORT, null));
     }
 
     /** For a running failover that has no candidate, while its old master responds again. */
@@ -141,20 +153,23 @@ public final class Advice {
         return Remedy.ofLastResort(
                 "Abort the operation. The status then says how to keep the master.",
                 Commands.abort(alias),
-                "No replica is promoted, and the master may stay read-only until you act.");
+                "No replica is promoted, and the master may stay read-only until you act.",
+                new Action(Kind.ABORT, null));
     }
 
     public static Remedy rejoin(String alias, HostPort server) {
         return Remedy.of(
                 "Let " + server
                         + " replicate from the master. A MySQL server from a backup first needs a new server_id.",
-                Commands.rejoin(alias, server));
+                Commands.rejoin(alias, server),
+                new Action(Kind.REJOIN, server));
     }
 
     public static Remedy startReplication(String alias, HostPort server) {
         return Remedy.of(
                 "Start the replication of " + server + ", unless it was stopped on purpose.",
-                Commands.rejoin(alias, server));
+                Commands.rejoin(alias, server),
+                new Action(Kind.REJOIN, server));
     }
 
     public static Remedy startApplier(HostPort server) {
@@ -179,11 +194,15 @@ public final class Advice {
                 "Replace the data of " + server
                         + " with a copy. Any errant transactions are saved first."
                         + " If the rebuild hooks are not set up, restore it by hand, as the runbook errant-transactions describes.",
-                Commands.rebuild(alias, server));
+                Commands.rebuild(alias, server),
+                new Action(Kind.REBUILD, server));
     }
 
     public static Remedy repeatRebuild(String alias, HostPort server) {
-        return Remedy.of("Remove that cause, and repeat the rebuild.", Commands.rebuild(alias, server));
+        return Remedy.of(
+                "Remove that cause, and repeat the rebuild.",
+                Commands.rebuild(alias, server),
+                new Action(Kind.REBUILD, server));
     }
 
     public static Remedy convertMemoryTables() {
@@ -238,14 +257,20 @@ public final class Advice {
                 Commands.show(alias));
     }
 
-    public static Remedy losslessFailover(String command) {
-        return Remedy.of("Promote a replica. That loses no acknowledged write.", command);
+    public static Remedy losslessFailover(String alias) {
+        return Remedy.of(
+                "Promote a replica. That loses no acknowledged write.",
+                Commands.failover(alias),
+                new Action(Kind.FAILOVER, null));
     }
 
     /** Turns a safe command into a last resort, for a cluster in which it would release a lossy failover. */
     public static Remedy releasingFailover(Remedy release) {
         return Remedy.ofLastResort(
-                release.step(), release.command(), "The leader can then promote a server at once. " + UNKNOWN_LOSS);
+                release.step(),
+                release.command(),
+                "The leader can then promote a server at once. " + UNKNOWN_LOSS,
+                release.action());
     }
 
     // ---- last resorts
@@ -254,7 +279,8 @@ public final class Advice {
         return Remedy.ofLastResort(
                 "Promote a replica. If the master is unreachable, first make sure that it is stopped.",
                 Commands.failover(alias),
-                UNKNOWN_LOSS);
+                UNKNOWN_LOSS,
+                new Action(Kind.FAILOVER, null));
     }
 
     /** @param candidate null lets the leader choose */
@@ -262,7 +288,8 @@ public final class Advice {
         return Remedy.ofLastResort(
                 "Force a failover. If the master is unreachable, first make sure that it is stopped.",
                 Commands.forceFailover(alias, candidate),
-                UNKNOWN_LOSS);
+                UNKNOWN_LOSS,
+                new Action(Kind.FORCE_FAILOVER, candidate));
     }
 
     public static Remedy skipHooks(String alias, @Nullable HostPort candidate) {
@@ -353,7 +380,8 @@ public final class Advice {
         return Remedy.ofLastResort(
                 "Replace its data with a copy.",
                 Commands.rebuild(alias, server),
-                "The replica is erased, and is out of service until the copy is complete.");
+                "The replica is erased, and is out of service until the copy is complete.",
+                new Action(Kind.REBUILD, server));
     }
 
     public static Remedy unblockRebuild(String alias, HostPort server) {
@@ -361,7 +389,8 @@ public final class Advice {
                 .or(Remedy.ofLastResort(
                         "Abort the rebuild.",
                         Commands.abortRebuild(alias, server),
-                        "If its copy has begun, the server stays incomplete."));
+                        "If its copy has begun, the server stays incomplete.",
+                        new Action(Kind.ABORT, server)));
     }
 
     /** For a server that is not the one that the nodes knew, or that has lost transactions. */

@@ -6,17 +6,13 @@ import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.condition.Impact;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.ha.explain.Advice;
-import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.plan.Loss;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.reparent.Preflight;
 import io.heliograph.fsm.RegisteredCluster;
-import io.heliograph.net.HostPort;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -27,9 +23,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FailoverOffer {
 
-    /** Each failover that a condition can offer, by its command. */
-    private final Map<String, Request> requests = new LinkedHashMap<>();
-
     private final RegisteredCluster cluster;
     private final Function<Request, Preflight> preflight;
 
@@ -37,13 +30,6 @@ public final class FailoverOffer {
     public FailoverOffer(RegisteredCluster cluster, Function<Request, Preflight> preflight) {
         this.cluster = cluster;
         this.preflight = preflight;
-        requests.put(Commands.failover(cluster.alias()), Request.failover(null, false, ""));
-        addForced(null);
-        cluster.servers().forEach(this::addForced);
-    }
-
-    private void addForced(@Nullable HostPort candidate) {
-        requests.put(Commands.forceFailover(cluster.alias(), candidate), Request.failover(candidate, true, ""));
     }
 
     /**
@@ -52,7 +38,7 @@ public final class FailoverOffer {
      */
     public ActiveCondition check(ActiveCondition condition) {
         Remedy.LastResort offered = condition.remedy().lastResort();
-        Request request = offered == null ? null : requests.get(offered.command());
+        Request request = requestOf(offered);
         if (offered == null || request == null) {
             return condition;
         }
@@ -68,11 +54,12 @@ public final class FailoverOffer {
                 && condition.impact() == Impact.NO_WRITES;
         return condition.withRemedy(
                 isSafe
-                        ? Advice.losslessFailover(offered.command())
+                        ? Advice.losslessFailover(cluster.alias())
                         : condition
                                 .remedy()
                                 .withoutLastResort()
-                                .or(Remedy.ofLastResort(offered.step(), offered.command(), costOf(request, loss))));
+                                .or(Remedy.ofLastResort(
+                                        offered.step(), offered.command(), costOf(request, loss), offered.action())));
     }
 
     /** A forced failover waits for nothing that would prove a bound. */
@@ -110,9 +97,20 @@ public final class FailoverOffer {
     }
 
     private boolean isAccepted(Remedy remedy) {
-        Request request = remedy.lastResort() == null
-                ? null
-                : requests.get(remedy.lastResort().command());
+        Request request = requestOf(remedy.lastResort());
         return request != null && preflight.apply(request).blockers().isEmpty();
+    }
+
+    /** Null unless the last resort is a failover. */
+    private static @Nullable Request requestOf(Remedy.@Nullable LastResort offered) {
+        Remedy.Action action = offered == null ? null : offered.action();
+        if (action == null) {
+            return null;
+        }
+        return switch (action.kind()) {
+            case FAILOVER -> Request.failover(action.server(), false, "");
+            case FORCE_FAILOVER -> Request.failover(action.server(), true, "");
+            default -> null;
+        };
     }
 }

@@ -1064,7 +1064,8 @@ components:
         step: { description: "The safe next step, which never loses an acknowledged write. Only that of a blocker can be empty.", type: string }
         command: { $ref: "#/components/schemas/Command" }
         lastResort: { $ref: "#/components/schemas/LastResort" }
-      required: [step, command, lastResort]
+        action: { $ref: "#/components/schemas/RemedyAction" }
+      required: [step, command, lastResort, action]
       additionalProperties: false
     LastResort:
       description: For when the safe step is impossible, or too slow; null if there is none.
@@ -1073,7 +1074,18 @@ components:
         step: { type: string }
         command: { $ref: "#/components/schemas/Command" }
         cost: { description: "What it can lose, or put at risk.", type: string }
-      required: [step, command, cost]
+        action: { $ref: "#/components/schemas/RemedyAction" }
+      required: [step, command, cost, action]
+      additionalProperties: false
+    RemedyAction:
+      description: >-
+        The command of a step as data; null if no kind describes it. It applies to the cluster that has the problem,
+        except that resume-all ends the pause of all clusters. Only a last resort can be a force-failover.
+      type: [object, "null"]
+      properties:
+        kind: { enum: [failover, force-failover, resume, resume-all, acknowledge, end-maintenance, abort, rejoin, rebuild] }
+        server: { description: "The server that the command names. An abort with a server ends that server's rebuild.", type: [string, "null"] }
+      required: [kind, server]
       additionalProperties: false
     HealthProblems: { description: The worst first., type: array, items: { $ref: "#/components/schemas/HealthProblem" } }
     HealthProblem:

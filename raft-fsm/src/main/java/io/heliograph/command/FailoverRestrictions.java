@@ -15,18 +15,31 @@ import org.jspecify.annotations.Nullable;
  * @param pauses at most one for each server and one for the cluster; sorted
  * @param cooldownUntil end of the cooldown after the last automatic failover; 0 if there was none, or an operator
  *     acknowledged it
+ * @param cooldownCause null without a cooldown
  */
-public record FailoverRestrictions(List<Pause> pauses, long cooldownUntil) {
+public record FailoverRestrictions(List<Pause> pauses, long cooldownUntil, @Nullable CooldownCause cooldownCause) {
 
-    public static final FailoverRestrictions NONE = new FailoverRestrictions(List.of(), 0);
+    public static final FailoverRestrictions NONE = new FailoverRestrictions(List.of(), 0, null);
 
     /**
      * A pause of automatic failover, or the maintenance of one server.
      *
      * @param server the server in maintenance; null for a pause of the cluster
      * @param reason given by the operator; may be empty
+     * @param by the caller; empty if unknown
      */
-    public record Pause(@Nullable HostPort server, long until, String reason) {}
+    public record Pause(@Nullable HostPort server, long until, String reason, String by) {
+
+        public static final Pause NONE = new Pause(null, 0, "", "");
+    }
+
+    /**
+     * What has started a cooldown.
+     *
+     * @param master the master that the operation has replaced, or was to replace
+     * @param abortedBy the caller who has aborted the operation, or empty if unknown; null after an automatic failover
+     */
+    public record CooldownCause(HostPort master, @Nullable String abortedBy) {}
 
     public FailoverRestrictions {
         pauses = pauses.stream()
@@ -41,7 +54,8 @@ public record FailoverRestrictions(List<Pause> pauses, long cooldownUntil) {
                 Stream.concat(others, Stream.of(next))
                         .filter(each -> each.until() > now)
                         .toList(),
-                cooldownUntil);
+                cooldownUntil,
+                cooldownCause);
     }
 
     /** Drops the maintenance of the servers that are no longer monitored. */
@@ -50,11 +64,20 @@ public record FailoverRestrictions(List<Pause> pauses, long cooldownUntil) {
                 pauses.stream()
                         .filter(each -> each.server() == null || monitored.contains(each.server()))
                         .toList(),
-                cooldownUntil);
+                cooldownUntil,
+                cooldownCause);
     }
 
-    public FailoverRestrictions withCooldownUntil(long until) {
-        return new FailoverRestrictions(pauses, until);
+    public FailoverRestrictions withoutPauses() {
+        return new FailoverRestrictions(List.of(), cooldownUntil, cooldownCause);
+    }
+
+    public FailoverRestrictions withCooldown(long until, CooldownCause cause) {
+        return new FailoverRestrictions(pauses, until, cause);
+    }
+
+    public FailoverRestrictions withoutCooldown() {
+        return new FailoverRestrictions(pauses, 0, null);
     }
 
     /**
@@ -63,10 +86,14 @@ public record FailoverRestrictions(List<Pause> pauses, long cooldownUntil) {
      * @param server null for the cluster
      */
     public long pausedUntil(@Nullable HostPort server) {
+        return pauseOf(server).until();
+    }
+
+    /** As {@link #pausedUntil}, with the caller and the reason; {@link Pause#NONE} for none. */
+    public Pause pauseOf(@Nullable HostPort server) {
         return pauses.stream()
                 .filter(each -> Objects.equals(each.server(), server))
-                .mapToLong(Pause::until)
                 .findFirst()
-                .orElse(0);
+                .orElse(Pause.NONE);
     }
 }

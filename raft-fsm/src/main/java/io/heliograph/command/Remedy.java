@@ -34,7 +34,10 @@ public record Remedy(String step, String command, @Nullable LastResort lastResor
             /** Never a safe step. Its server is the candidate. */
             FORCE_FAILOVER,
             RESUME,
-            /** Ends the pause of all clusters. */
+            /**
+             * Ends the pause of all clusters, which can start a lossy failover of another cluster. So the command of a
+             * safe step is only the dry run, and the operator must read its result first.
+             */
             RESUME_ALL,
             ACKNOWLEDGE,
             END_MAINTENANCE,

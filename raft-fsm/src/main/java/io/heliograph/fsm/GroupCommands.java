@@ -5,6 +5,7 @@ import static io.heliograph.fsm.Results.withoutKeys;
 import io.heliograph.command.Command.BeginGroup;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
+import io.heliograph.command.FailoverRestrictions.Pause;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.UndecodableCommandException;
@@ -89,7 +90,7 @@ final class GroupCommands {
         next.setStores(old.stores());
         next.setNotified(old.notified());
 
-        next.setPausedUntil(hasAutomatic ? ReplicatedState.INDEFINITELY : old.pausedUntil());
+        next.setPause(hasAutomatic ? new Pause(null, ReplicatedState.INDEFINITELY, "", "") : old.pause());
         return next;
     }
 }

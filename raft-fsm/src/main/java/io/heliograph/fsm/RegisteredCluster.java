@@ -207,9 +207,8 @@ public record RegisteredCluster(
                 next,
                 next == null ? null : policyOrNull,
                 next == null ? null : reparentOrNull,
-                next == null ? FailoverRestrictions.NONE.withCooldownUntil(restrictions.cooldownUntil()) : restrictions,
-                isWithdrawn,
-                tenure);
+                next == null ? restrictions.withoutPauses() : restrictions,
+                isWithdrawn, tenure);
     }
 
     public RegisteredCluster withPolicy(FailoverPolicy next) {

@@ -12,6 +12,7 @@ import io.heliograph.command.Command.ReleaseFailovers;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.FailoverRestrictions.CooldownCause;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
@@ -150,7 +151,8 @@ final class ReparentCommands {
             if (isRestricted(cluster, next, command.hasOldMasterReturned(), set.decidedAt())) {
                 return new Refused.ClusterChanged(set.alias());
             }
-            cluster = startCooldown(cluster, set.decidedAt(), command.cooldownMillis());
+            cluster = startCooldown(
+                    cluster, set.decidedAt(), command.cooldownMillis(), new CooldownCause(next.from(), null));
         }
         Step published =
                 Step.of(set.decidedAt(), Step.Event.MASTER_PUBLISHED, next.to().toString());
@@ -200,9 +202,13 @@ final class ReparentCommands {
                                 && (isUnprotected || cluster.restrictions().cooldownUntil() > time)));
     }
 
-    private static RegisteredCluster startCooldown(RegisteredCluster cluster, long time, long millis) {
+    private static RegisteredCluster startCooldown(
+            RegisteredCluster cluster, long time, long millis, CooldownCause cause) {
         // a cooldown that ends at once would still block a leader whose clock is behind
-        return cluster.withRestrictions(cluster.restrictions().withCooldownUntil(millis == 0 ? 0 : time + millis));
+        return cluster.withRestrictions(
+                millis == 0
+                        ? cluster.restrictions().withoutCooldown()
+                        : cluster.restrictions().withCooldown(time + millis, cause));
     }
 
     CommandResult advanceReparent(ReplicatedState now, AdvanceReparent command) {
@@ -248,7 +254,13 @@ final class ReparentCommands {
                         : cluster.roles().withoutRepointing());
         record(
                 now,
-                wouldRestart ? startCooldown(next, command.decidedAt(), command.cooldownMillis()) : next,
+                wouldRestart
+                        ? startCooldown(
+                                next,
+                                command.decidedAt(),
+                                command.cooldownMillis(),
+                                new CooldownCause(current.from(), by))
+                        : next,
                 rollsBack ? aborted : aborted.in(Reparent.Phase.DONE));
         return withoutKeys(true);
     }
@@ -266,13 +278,15 @@ final class ReparentCommands {
         return Objects.requireNonNull(cluster.reparentOrNull());
     }
 
-    CommandResult pause(ReplicatedState now, Pause command) {
+    CommandResult pause(ReplicatedState now, Pause command, String by) {
+        FailoverRestrictions.Pause pause =
+                new FailoverRestrictions.Pause(command.server(), command.until(), command.reason(), by);
         if (command.alias().isEmpty()) {
             long before = now.pausedUntil();
             if (command.until() <= command.decidedAt()) {
-                now.setPausedUntil(0);
+                now.setPause(FailoverRestrictions.Pause.NONE);
             } else if (!now.isPausedByRestore()) { // a pause confirms no master
-                now.setPausedUntil(command.until());
+                now.setPause(pause);
             }
             List<RegisteredCluster> toStop = now.clusters().monitored().stream()
                     .filter(cluster -> isStoppedBy(command, cluster))
@@ -280,8 +294,6 @@ final class ReparentCommands {
             toStop.forEach(cluster -> now.clusters().put(stopped(cluster, command)));
             return withoutKeys(!toStop.isEmpty() || (before != now.pausedUntil() && !endsNothing(command, before)));
         }
-        FailoverRestrictions.Pause pause =
-                new FailoverRestrictions.Pause(command.server(), command.until(), command.reason());
         long until = now.clusters()
                 .get(command.alias())
                 .map(cluster -> cluster.restrictions().pausedUntil(command.server()))

@@ -1,5 +1,6 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.FailoverRestrictions.Pause;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
@@ -23,7 +24,7 @@ public final class ReplicatedState {
     private volatile AccessTokens tokens = AccessTokens.NONE;
     private volatile KnownStores stores = KnownStores.NONE;
     private volatile long notified;
-    private volatile long pausedUntil;
+    private volatile Pause pause = Pause.NONE;
     private volatile RecentFailovers recentFailovers = RecentFailovers.NONE;
     private volatile int level = FormatLevel.FIRST;
     private volatile long epoch;
@@ -41,7 +42,7 @@ public final class ReplicatedState {
      */
     ReplicatedState excerpt(String alias) {
         ReplicatedState copy = new ReplicatedState(epoch, lastIndex);
-        copy.pausedUntil = pausedUntil;
+        copy.pause = pause;
         copy.recentFailovers = recentFailovers;
         clusters.get(alias).ifPresent(cluster -> {
             copy.clusters.put(cluster);
@@ -73,12 +74,17 @@ public final class ReplicatedState {
 
     /** Before this time, in milliseconds since 1970, there is no automatic failover of any cluster; 0 for none. */
     public long pausedUntil() {
-        return pausedUntil;
+        return pause.until();
+    }
+
+    /** The pause of all clusters, which may have expired; {@link Pause#NONE} for none. */
+    public Pause pause() {
+        return pause;
     }
 
     /** Returns the later of the cluster's pause and that of all clusters, in milliseconds since 1970; 0 for none. */
     public long pausedUntil(RegisteredCluster cluster) {
-        return Math.max(pausedUntil, cluster.restrictions().pausedUntil(null));
+        return Math.max(pausedUntil(), cluster.restrictions().pausedUntil(null));
     }
 
     /**
@@ -86,7 +92,7 @@ public final class ReplicatedState {
      * pause does not replace it.
      */
     public boolean isPausedByRestore() {
-        return pausedUntil >= INDEFINITELY;
+        return pausedUntil() >= INDEFINITELY;
     }
 
     /**
@@ -101,8 +107,8 @@ public final class ReplicatedState {
                         .isPresent();
     }
 
-    void setPausedUntil(long millis) {
-        pausedUntil = millis;
+    void setPause(Pause next) {
+        pause = next;
     }
 
     public RecentFailovers recentFailovers() {

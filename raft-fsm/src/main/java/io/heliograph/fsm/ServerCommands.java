@@ -142,7 +142,7 @@ final class ServerCommands {
         if (known == null) {
             return new Refused.UnknownCluster(command.alias());
         } else if (server == null) {
-            RegisteredCluster next = known.withRestrictions(known.restrictions().withCooldownUntil(0))
+            RegisteredCluster next = known.withRestrictions(known.restrictions().withoutCooldown())
                     .withRejectedPublish(null);
             now.clusters().put(next);
             return new CommandResult.Done(next.revision(), !next.equals(known), List.of());

@@ -1,5 +1,6 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.FailoverRestrictions.Pause;
 import io.heliograph.command.KnownStore;
 import io.heliograph.format.RecordCodec;
 import io.heliograph.format.SnapshotProto;
@@ -36,6 +37,8 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
             AccessTokens tokens,
             long notified,
             long pausedUntil,
+            String pauseReason,
+            String pausedBy,
             RecentFailovers recentFailovers,
             long snapshotEpoch,
             Map<String, Revision> inherited,
@@ -53,6 +56,8 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
                     state.tokens(),
                     state.notified(),
                     state.pausedUntil(),
+                    state.pause().reason(),
+                    state.pause().by(),
                     state.recentFailovers(),
                     state.desired().snapshotEpoch,
                     state.desired().inherited,
@@ -96,7 +101,7 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
         state.setTokens(group.tokens);
         state.setStores(new KnownStores(group.stores));
         state.setNotified(group.notified);
-        state.setPausedUntil(group.pausedUntil);
+        state.setPause(new Pause(null, group.pausedUntil, group.pauseReason, group.pausedBy));
         state.setRecentFailovers(group.recentFailovers);
         state.desired().snapshotEpoch = group.snapshotEpoch;
         state.desired().inherited.putAll(group.inherited);

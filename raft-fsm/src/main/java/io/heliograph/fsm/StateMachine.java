@@ -213,7 +213,7 @@ public final class StateMachine {
             case DECLARE_STOPPED -> ServerCommands.declareStopped(now, (DeclareStopped) command);
             case RELEASE_FAILOVERS -> reparents.release(now, (ReleaseFailovers) command);
             case RECORD_LOSS -> withoutKeys(now.history().recordLoss((RecordLoss) command));
-            case PAUSE -> reparents.pause(now, (Pause) command);
+            case PAUSE -> reparents.pause(now, (Pause) command, by);
             case SUBMIT_MASTERS -> masters.submit(now, index, (SubmitMasters) command);
             case REMOVE_CLUSTER -> clusters.remove(now, index, (RemoveCluster) command);
             case PUT_ENTRY -> keys.putEntry(now, index, (PutEntry) command);

@@ -12,6 +12,7 @@ import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.Commands;
 import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Monitoring;
@@ -122,6 +123,15 @@ class SnapshotCodecTest {
         assertThat(read.group()).isEqualTo(GROUP);
         assertThat(read.level()).isEqualTo(FormatLevel.FIRST);
         assertThat(read.tokens()).isEqualTo(expected.tokens());
+    }
+
+    @Test
+    void when_all_clusters_are_paused_then_a_snapshot_keeps_the_caller_and_the_reason() {
+        Machine m = example();
+        m.done(new Command.Attributed("alice", new Command.Pause("", null, 99, 9, "rewiring")));
+
+        assertThat(codec.decode(m.machine.snapshot()).pause())
+                .isEqualTo(new FailoverRestrictions.Pause(null, 99, "rewiring", "alice"));
     }
 
     @Test

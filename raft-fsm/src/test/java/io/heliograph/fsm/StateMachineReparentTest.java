@@ -717,7 +717,8 @@ class StateMachineReparentTest {
         assertThat(cluster().restrictions().pausedUntil(DB2)).isEqualTo(300);
         assertThat(cluster().restrictions().pausedUntil(null)).isEqualTo(200);
         m.done(new Pause("orders", DB2, 0, 150, ""));
-        assertThat(cluster().restrictions().pauses()).containsExactly(new FailoverRestrictions.Pause(null, 200, ""));
+        assertThat(cluster().restrictions().pauses())
+                .containsExactly(new FailoverRestrictions.Pause(null, 200, "", ""));
         assertThat(m.refused(new Pause("other", null, 200, 10, "")).reason()).isEqualTo(Reason.UNKNOWN_CLUSTER);
     }
 

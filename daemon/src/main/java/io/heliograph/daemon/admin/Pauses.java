@@ -38,9 +38,14 @@ public final class Pauses {
                         "should be a time from 1m to 30d, such as 2h, not '" + text + "'"));
     }
 
-    /** Commits the pause, and warns of each reparent that a pause has come too late for. */
-    public static WriteOutcome commit(WriteService service, Supplier<ReplicatedState> state, Command.Pause pause) {
-        WriteOutcome outcome = service.append(pause);
+    /**
+     * Commits the pause, and warns of each reparent that a pause has come too late for.
+     *
+     * @param by the caller, for the status; may be empty
+     */
+    public static WriteOutcome commit(
+            WriteService service, Supplier<ReplicatedState> state, Command.Pause pause, String by) {
+        WriteOutcome outcome = service.append(pause, by);
         if (!(outcome instanceof WriteOutcome.Committed done)
                 || pause.server() != null
                 || pause.until() <= pause.decidedAt()) {

@@ -60,7 +60,7 @@ abstract class PauseCommand extends WriteCommand {
                 "The pause ends when its time is up, or when you run heliograph resume. Until then,"
                         + " heliograph status shows it."
             },
-            footer = {"heliograph pause orders --for 2h", "heliograph pause --for 30m"})
+            footer = {"heliograph pause orders --for 2h --reason rewiring", "heliograph pause --for 30m"})
     static final class Pause extends PauseCommand {
         @Parameters(
                 arity = "0..1",
@@ -72,10 +72,19 @@ abstract class PauseCommand extends WriteCommand {
         @Option(names = "--for", paramLabel = "TIME", required = true, description = DURATION)
         String duration = "";
 
+        @Option(
+                names = "--reason",
+                paramLabel = "TEXT",
+                description = "Your reason for this change. It appears in heliograph status.")
+        @Nullable
+        String reason;
+
         @Override
         public Integer call() {
             return writePause(
-                    "PUT", alias, new RequestBody().put("for", duration).text());
+                    "PUT",
+                    alias,
+                    new RequestBody().put("for", duration).put("reason", reason).text());
         }
     }
 

@@ -7,7 +7,6 @@ import io.heliograph.daemon.condition.Condition.Severity;
 import io.heliograph.daemon.condition.Impact;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.ha.explain.Advice;
-import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +26,6 @@ public record Health(List<NodeHealth> nodes, List<ClusterReport> clusters, List<
     public static Health of(List<NodeHealth> nodes, List<ClusterReport> clusters) {
         List<Problem> problems = new ArrayList<>();
         clusters.forEach(cluster -> problems.addAll(cluster.problems()));
-        withholdRiskyResume(problems);
         nodes.forEach(node -> problems.addAll(node.problems()));
         for (NodeHealth node : nodes) {
             if (node.status() instanceof MemberStatus.Unreachable silent) {
@@ -61,19 +59,6 @@ public record Health(List<NodeHealth> nodes, List<ClusterReport> clusters, List<
                 + clusters.size() + (clusters.size() == 1 ? " master" : " masters")
                 + (ready > 0 ? "; " + ready + " ready for automatic failover" : "")
                 + (unmonitored > 0 ? "; " + unmonitored + " not monitored" : "");
-    }
-
-    /** Ending the pause of the whole group is no safe step for one cluster while it is the last resort of another. */
-    private static void withholdRiskyResume(List<Problem> problems) {
-        if (problems.stream()
-                .map(each -> each.condition().remedy().lastResort())
-                .anyMatch(last -> last != null && last.command().equals(Commands.RESUME_ALL))) {
-            Remedy othersFirst =
-                    Remedy.of("Keep the pause until the clusters that could lose writes have a working master.");
-            problems.replaceAll(each -> each.condition().remedy().command().equals(Commands.RESUME_ALL)
-                    ? new Problem(each.subject(), each.condition().withRemedy(othersFirst), each.consequences())
-                    : each);
-        }
     }
 
     /**

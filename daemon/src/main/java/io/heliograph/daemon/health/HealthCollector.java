@@ -14,7 +14,6 @@ import io.heliograph.daemon.group.QueriesProto;
 import io.heliograph.daemon.group.QueryFormat;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.ReadinessText;
-import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.fsm.KnownStores;
 import io.heliograph.fsm.RegisteredCluster;
@@ -252,8 +251,7 @@ public final class HealthCollector {
         long now = System.currentTimeMillis();
         List<String> lines = new ArrayList<>();
         if (state.pausedUntil() > now) {
-            lines.add(ReadinessText.paused(Blocker.until(state.pausedUntil())) + "; end the pause with "
-                    + Commands.RESUME_ALL);
+            lines.add(ReadinessText.paused(state.pause()) + "; end the pause with " + Commands.RESUME_ALL);
         }
         for (RegisteredCluster cluster : state.clusters().monitored()) {
             cluster.restrictions().pauses().stream()
@@ -261,7 +259,7 @@ public final class HealthCollector {
                     .forEach(pause -> lines.add((pause.server() == null
                                     ? "automatic failover of " + cluster.alias() + " is paused "
                                     : pause.server() + " is in maintenance ")
-                            + Blocker.until(pause.until())));
+                            + ReadinessText.terms(pause)));
         }
         return lines;
     }

@@ -15,7 +15,6 @@ import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.condition.Condition.Severity;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.delivery.StoreStatus.State;
-import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Readiness;
@@ -220,19 +219,6 @@ class HealthTest {
                         List.of(condition(Condition.STORE_CONFLICT, null))));
 
         expect("CRITICAL dc2 store-conflict");
-    }
-
-    @Test
-    void when_ending_the_pause_of_the_group_can_lose_writes_of_one_cluster_then_no_other_advises_it() {
-        add(
-                "orders",
-                READY,
-                condition(Condition.DEAD_MASTER, null).withRemedy(Advice.releasingFailover(Advice.RESUME_ALL)));
-        add("users", READY, condition(Condition.FAILOVER_UNAVAILABLE, null).withRemedy(Advice.RESUME_ALL));
-
-        assertThat(Health.of(nodes, clusters).problems())
-                .extracting(each -> each.condition().remedy().command())
-                .containsExactly("", "");
     }
 
     @Test

@@ -101,7 +101,7 @@ final class ClusterObserver {
                 evidence,
                 Isolation.of(cluster, evidence, current.contactDuringOutage(view)),
                 probes.masterInterval(alias).toMillis(),
-                state.pausedUntil(cluster),
+                state.pause(),
                 context.now().millis(),
                 new FencingOutlook(settings.hooks(), settings.hookTimeout(), inspections.privilegedUsers()),
                 context.isHeldByLimit(cluster),

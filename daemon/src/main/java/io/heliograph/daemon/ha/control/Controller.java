@@ -439,7 +439,8 @@ public final class Controller {
                                         controller -> Optional.of(
                                                 controller.forecasts().unmetPrerequisites()))
                                 .orElse(List.of()),
-                        monitor.demotionAge(alias))
+                        monitor.demotionAge(alias),
+                        context.state().isPausedByRestore())
                 .status(last, context.now().wall(), condition -> ask(
                                 alias, controller -> controller.forecasts().checkOffer(condition))
                         .orElse(condition));

@@ -54,13 +54,16 @@ public final class Advice {
             Remedy.of("Remove the replica side of semi-sync from its option file, and restart it.");
     public static final Remedy END_SEMI_SYNC =
             Remedy.of("Turn automatic failover on again, or shorten the semi-sync timeout of the master.");
+
+    /** The rules see one cluster, so only the dry run can tell whether ending this pause is safe for the others. */
     public static final Remedy RESUME_ALL = Remedy.of(
-            "Check that no asynchronous cluster has a dead master. Then end the pause of all clusters.",
-            Commands.RESUME_ALL,
+            "See what ending the pause of all clusters would start. If every asynchronous cluster has a working master, repeat the command without --dry-run.",
+            Commands.RESUME_ALL_DRY_RUN,
             new Action(Kind.RESUME_ALL, null));
+
     public static final Remedy RESUME_AFTER_RESTORE = Remedy.of(
-            "Check that the group names the real master of every cluster. Then end the pause.",
-            Commands.RESUME_ALL,
+            "Check that the group names the real master of every cluster, and that each master works. Then end the pause by repeating this command without --dry-run.",
+            Commands.RESUME_ALL_DRY_RUN,
             new Action(Kind.RESUME_ALL, null));
     public static final Remedy FAILOVER_LIMIT = Remedy.of(
                     "Look for a common cause, such as a firewall, and bring the masters back.")
@@ -266,11 +269,15 @@ public final class Advice {
 
     /** Turns a safe command into a last resort, for a cluster in which it would release a lossy failover. */
     public static Remedy releasingFailover(Remedy release) {
-        return Remedy.ofLastResort(
-                release.step(),
-                release.command(),
-                "The leader can then promote a server at once. " + UNKNOWN_LOSS,
-                release.action());
+        Action action = release.action();
+        String cost = "The leader can then promote a server at once. " + UNKNOWN_LOSS;
+        return action != null && action.kind() == Kind.RESUME_ALL
+                ? Remedy.ofLastResort(
+                        "Check that the group names the real master of every cluster. Then end the pause of all clusters.",
+                        Commands.RESUME_ALL,
+                        cost,
+                        action)
+                : Remedy.ofLastResort(release.step(), release.command(), cost, action);
     }
 
     // ---- last resorts

@@ -15,6 +15,8 @@ public final class Commands {
     /** Ends the pause of all clusters. */
     public static final String RESUME_ALL = "heliograph resume";
 
+    static final String RESUME_ALL_DRY_RUN = RESUME_ALL + " --dry-run";
+
     public static final String RELEASE_FAILOVERS = "heliograph unsafe release-failovers";
 
     private Commands() {}

@@ -1,6 +1,10 @@
 package io.heliograph.daemon.ha.explain;
 
+import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.FailoverRestrictions.CooldownCause;
+import io.heliograph.command.FailoverRestrictions.Pause;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.net.HostPort;
 import java.util.List;
@@ -35,16 +39,33 @@ public final class ReadinessText {
         return warning + "; keep it running until another one does";
     }
 
-    public static String paused(String until) {
-        return "automatic failover is paused " + until;
+    public static String paused(Pause pause) {
+        return "automatic failover is paused " + terms(pause);
     }
 
-    public static String masterInMaintenance(HostPort master, String until) {
-        return "the master, " + master + ", is in maintenance " + until;
+    /** Until when a pause or maintenance lasts. It adds who has set it and why, as far as those are known. */
+    public static String terms(Pause pause) {
+        return Blocker.until(pause.until())
+                + (pause.by().isEmpty() ? "" : " (set by " + pause.by() + ")")
+                + (pause.reason().isEmpty() ? "" : ", with the reason \"" + pause.reason() + "\"");
     }
 
-    public static String cooldown(String until) {
-        return "automatic failover is in cooldown " + until;
+    public static String masterInMaintenance(HostPort master, Pause maintenance) {
+        return "the master, " + master + ", is in maintenance " + terms(maintenance);
+    }
+
+    public static String cooldown(FailoverRestrictions restrictions) {
+        CooldownCause cause = restrictions.cooldownCause();
+        return "automatic failover is in cooldown " + Blocker.until(restrictions.cooldownUntil())
+                + (cause == null ? "" : ", because " + describe(cause));
+    }
+
+    private static String describe(CooldownCause cause) {
+        String by = cause.abortedBy();
+        return by == null
+                ? "Heliograph has already replaced the master " + cause.master()
+                : "an operator" + (by.isEmpty() ? "" : " (" + by + ")") + " has aborted the replacement of the master "
+                        + cause.master();
     }
 
     public static String committingAlone(HostPort master) {

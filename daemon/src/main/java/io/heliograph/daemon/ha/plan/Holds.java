@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.plan;
 
 import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.FailoverRestrictions.Pause;
 import io.heliograph.command.Remedy;
 import io.heliograph.command.RoleState;
 import io.heliograph.daemon.ha.explain.Advice;
@@ -11,24 +12,30 @@ import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /** What holds an automatic action back, whatever the state of the servers. */
 public final class Holds {
 
     private Holds() {}
 
-    /** Empty unless the pause ends after {@code millis}; both times are in milliseconds since 1970. */
-    public static Optional<Blocker> pause(RegisteredCluster cluster, long pausedUntil, long millis) {
-        Remedy ofGroup = pausedUntil >= ReplicatedState.INDEFINITELY ? Advice.RESUME_AFTER_RESTORE : Advice.RESUME_ALL;
-        boolean isOwn = cluster.restrictions().pausedUntil(null) > millis;
-        return pausedUntil <= millis
-                ? Optional.empty()
-                : Optional.of(new Blocker(
-                        Blocker.Kind.PAUSED,
-                        null,
-                        ReadinessText.paused(Blocker.until(pausedUntil)),
-                        isOwn ? Advice.endPause(cluster.alias()) : ofGroup));
+    /**
+     * The pauses that are in effect: first the cluster's own, then that of all clusters.
+     *
+     * @param millis the wall clock, in milliseconds since 1970
+     */
+    public static List<Blocker> pauses(RegisteredCluster cluster, Pause ofGroup, long millis) {
+        List<Blocker> blockers = new ArrayList<>();
+        Pause own = cluster.restrictions().pauseOf(null);
+        if (own.until() > millis) {
+            blockers.add(new Blocker(
+                    Blocker.Kind.PAUSED, null, ReadinessText.paused(own), Advice.endPause(cluster.alias())));
+        }
+        if (ofGroup.until() > millis) {
+            Remedy remedy =
+                    ofGroup.until() >= ReplicatedState.INDEFINITELY ? Advice.RESUME_AFTER_RESTORE : Advice.RESUME_ALL;
+            blockers.add(new Blocker(Blocker.Kind.PAUSED, null, ReadinessText.paused(ofGroup), remedy));
+        }
+        return blockers;
     }
 
     /**
@@ -45,14 +52,14 @@ public final class Holds {
             blockers.add(new Blocker(
                     Blocker.Kind.MAINTENANCE,
                     master,
-                    ReadinessText.masterInMaintenance(master, Blocker.until(restrictions.pausedUntil(master))),
+                    ReadinessText.masterInMaintenance(master, restrictions.pauseOf(master)),
                     Advice.endMaintenance(master)));
         }
         if (restrictions.cooldownUntil() > millis) {
             blockers.add(new Blocker(
                     Blocker.Kind.COOLDOWN,
                     null,
-                    ReadinessText.cooldown(Blocker.until(restrictions.cooldownUntil())),
+                    ReadinessText.cooldown(restrictions),
                     Advice.endCooldown(cluster.alias())));
         }
         return blockers;

@@ -211,7 +211,8 @@ public final class Rebuilding {
                         ConditionText.inMaintenance(
                                 server, Blocker.until(cluster.restrictions().pausedUntil(server))),
                         Advice.endMaintenance(server)))
-                : Holds.pause(cluster, leader.state().pausedUntil(cluster), now.millis());
+                : Holds.pauses(cluster, leader.state().pause(), now.millis()).stream()
+                        .findFirst();
     }
 
     // ---- up to the erasure

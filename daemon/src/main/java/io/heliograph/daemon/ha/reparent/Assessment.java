@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.reparent;
 
+import io.heliograph.command.FailoverRestrictions.Pause;
 import io.heliograph.command.Placement;
 import io.heliograph.command.Remedy;
 import io.heliograph.daemon.db.MissingPrivileges;
@@ -43,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * @param evidence of each node that cannot reach the master; otherwise this node's
  * @param isolation whether the master may be isolated
  * @param probeIntervalMillis between two probes of the master
- * @param pausedUntil the end of the cluster's or the group's pause, in milliseconds since 1970
+ * @param groupPause the pause of all clusters, which may have expired
  * @param millis the wall clock, for pauses, maintenance and the cooldown
  * @param isHeldByLimit see {@link io.heliograph.fsm.RecentFailovers#holds}
  * @param hasLostSemiSync whether the master's commits did not wait for enough ACKs when it was last seen writable
@@ -57,7 +58,7 @@ public record Assessment(
         List<MasterEvidence> evidence,
         Isolation isolation,
         long probeIntervalMillis,
-        long pausedUntil,
+        Pause groupPause,
         long millis,
         FencingOutlook fencing,
         boolean isHeldByLimit,
@@ -120,6 +121,11 @@ public record Assessment(
                 warnings);
     }
 
+    /** The end of the cluster's or the group's pause, in milliseconds since 1970. */
+    public long pausedUntil() {
+        return Math.max(groupPause.until(), cluster.restrictions().pausedUntil(null));
+    }
+
     /** The plan for a master that has restarted read-only: it resumes, or a replica replaces it. */
     public FailoverPlan planOfRestart() {
         return plan(new Situation.Proposed(), new Situation.ReadOnly());
@@ -161,7 +167,7 @@ public record Assessment(
                 && master.isReachable()
                 && !master.writable()
                 && master.source() == null
-                && pausedUntil <= millis
+                && pausedUntil() <= millis
                 && Replicas.rival(cluster, view, server -> false).isEmpty()
                 && view.results().noneMatch(this::mayFollowAnotherMaster);
     }
@@ -188,7 +194,7 @@ public record Assessment(
             blockers.add(Holds.unprotected(cluster, forceFailover(null)));
         }
 
-        Holds.pause(cluster, pausedUntil, millis).ifPresent(blockers::add);
+        blockers.addAll(Holds.pauses(cluster, groupPause, millis));
 
         return blockers;
     }

@@ -168,7 +168,7 @@ final class ServerRemoval {
             servers.stream()
                     .filter(server -> current().restrictions().pausedUntil(server) < until)
                     .forEach(server ->
-                            setMaintenance(new FailoverRestrictions.Pause(server, until, "is being removed")));
+                            setMaintenance(new FailoverRestrictions.Pause(server, until, "is being removed", "")));
             List<HostPort> remaining = current().roles().semiSyncSet().stream()
                     .filter(servers::contains)
                     .toList();
@@ -185,13 +185,15 @@ final class ServerRemoval {
             setMaintenance(cluster.restrictions().pauses().stream()
                     .filter(pause -> server.equals(pause.server()))
                     .findFirst()
-                    .orElse(new FailoverRestrictions.Pause(server, 0, "")));
+                    .orElse(new FailoverRestrictions.Pause(server, 0, "", "")));
         }
     }
 
     private void setMaintenance(FailoverRestrictions.Pause pause) {
-        writes.append(new Command.Pause(
-                cluster.alias(), pause.server(), pause.until(), System.currentTimeMillis(), pause.reason()));
+        writes.append(
+                new Command.Pause(
+                        cluster.alias(), pause.server(), pause.until(), System.currentTimeMillis(), pause.reason()),
+                pause.by());
     }
 
     private RegisteredCluster current() {

@@ -44,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  * @param fullServers see {@link ConnectionUsage#conditions}
  * @param unmetPrerequisites see {@link Prerequisites#conditions}
  * @param demotionAge time since the running switchover or failover began
+ * @param isPausedByRestore whether the log may be too old to prove that a failover loses nothing
  */
 public record Conditions(
         RegisteredCluster cluster,
@@ -52,7 +53,8 @@ public record Conditions(
         List<Blocker> handicaps,
         List<ActiveCondition> fullServers,
         List<ActiveCondition> unmetPrerequisites,
-        Duration demotionAge) {
+        Duration demotionAge,
+        boolean isPausedByRestore) {
 
     /** A failover that has not chosen a master after this time is critical, even if it names no blocker. */
     private static final Duration MAX_FAILOVER = Duration.ofSeconds(15);
@@ -124,9 +126,9 @@ public record Conditions(
         }
         all.addAll(fullServers); // after the other faults, so that a summary shows those
         for (Blocker blocker : blockers()) {
-            if (RESTRICTIONS.contains(blocker.kind())
+            if (isRestriction(blocker)
                     && !cluster.isChangingMaster()
-                    && !blockerOfMaster().equals(Optional.of(blocker))) {
+                    && !blockersOfMaster().contains(blocker)) {
                 // without a working master, ending a restriction can make the leader trust the wrong server
                 all.add(ActiveCondition.of(
                         Condition.FAILOVER_UNAVAILABLE,
@@ -280,17 +282,11 @@ public record Conditions(
         if (seen == Condition.MASTER_READ_ONLY && cluster.isChangingMaster() && !cluster.isDemoting()) {
             return Optional.of(new ActiveCondition(seen, null, ConditionText.BEING_PROMOTED, Advice.WAIT));
         }
-        Optional<ActiveCondition> held = blockerOfMaster()
-                .map(blocker -> blocked(
-                        seen,
-                        seen == Condition.DEAD_MASTER
-                                ? ConditionText.DEAD_MASTER_BLOCKED
-                                : ConditionText.STAYS_READ_ONLY,
-                        blocker));
-        if (held.isPresent()
-                || seen != Condition.DEAD_MASTER
-                || !cluster.policy().isAutomatic()) {
-            return held.or(() -> Optional.ofNullable(diagnosis.ofMaster()));
+        List<Blocker> holding = blockersOfMaster();
+        if (!holding.isEmpty()) {
+            return Optional.of(held(seen, holding));
+        } else if (seen != Condition.DEAD_MASTER || !cluster.policy().isAutomatic()) {
+            return Optional.ofNullable(diagnosis.ofMaster());
         }
         String reaction = isDiagnosisCurrent() && readiness instanceof Readiness.Ready ready
                 ? ConditionText.automaticFailoverTo(
@@ -300,18 +296,48 @@ public record Conditions(
                 .withFact(reaction));
     }
 
+    /** States each blocker, and advises on the first. */
+    private ActiveCondition held(Condition seen, List<Blocker> holding) {
+        boolean isDead = seen == Condition.DEAD_MASTER;
+        ActiveCondition held = blocked(
+                        seen,
+                        isDead ? ConditionText.DEAD_MASTER_BLOCKED : ConditionText.STAYS_READ_ONLY,
+                        holding.get(0))
+                .withFacts(holding.stream().skip(1).map(Blocker::message).toList());
+        // no restriction applies to a manual failover, which FailoverOffer makes the safe step if it loses nothing
+        return isDead && !isPausedByRestore && holding.stream().allMatch(Conditions::isRestriction)
+                ? held.withRemedy(Advice.start(master()).or(Advice.failover(cluster.alias())))
+                : held;
+    }
+
     /** What keeps the leader from replacing a dead master, or from making a restarted one writable. */
-    private Optional<Blocker> blockerOfMaster() {
+    private List<Blocker> blockersOfMaster() {
         return switch (diagnosis.detection().condition()) {
-            case DEAD_MASTER -> blockers().stream()
-                    .filter(blocker -> isDiagnosisCurrent())
-                    .findFirst();
+            case DEAD_MASTER -> isDiagnosisCurrent() ? blockersOfFailover() : List.of();
                 // name the pause: making the master writable by hand would leave semi-sync off
             case MASTER_READ_ONLY -> blockers().stream()
                     .filter(blocker -> blocker.kind() == Blocker.Kind.PAUSED)
-                    .findFirst();
-            default -> Optional.empty();
+                    .toList();
+            default -> List.of();
         };
+    }
+
+    /**
+     * The first fault, and then all restrictions: ending those would not end the outage while the fault lasts. The
+     * pause after a restore keeps its place, because the faults may be those of a master that was replaced long ago.
+     */
+    private List<Blocker> blockersOfFailover() {
+        return Stream.concat(
+                        blockers().stream()
+                                .filter(each -> isPausedByRestore || !isRestriction(each))
+                                .limit(1),
+                        blockers().stream().filter(Conditions::isRestriction))
+                .distinct()
+                .toList();
+    }
+
+    private static boolean isRestriction(Blocker blocker) {
+        return RESTRICTIONS.contains(blocker.kind());
     }
 
     // ---- protection
@@ -329,7 +355,7 @@ public record Conditions(
     private Optional<ActiveCondition> unavailableFailover() {
 
         List<Blocker> faults = blockers().stream()
-                .filter(blocker -> !RESTRICTIONS.contains(blocker.kind()))
+                .filter(blocker -> !isRestriction(blocker))
                 .filter(blocker -> !blocker.kind().isUnprotected() || !isCommittingAlone())
                 // just after a crash of the master, older probes still show its replicas as connected
                 .filter(blocker ->
@@ -421,8 +447,7 @@ public record Conditions(
         boolean hasNewestWrites = ofMaster != null
                 && ofMaster.kind() == Condition.MASTER_READ_ONLY
                 && ofMaster.remedy().lastResort() == null;
-        return blocker.remedy().equals(Advice.RESUME_AFTER_RESTORE)
-                || !(cluster.policy().isLossless() || hasNewestWrites);
+        return isPausedByRestore || !(cluster.policy().isLossless() || hasNewestWrites);
     }
 
     /** A master that was reachable when its failover began is among the witnesses. */

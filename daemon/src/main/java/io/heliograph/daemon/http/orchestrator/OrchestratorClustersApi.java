@@ -312,7 +312,11 @@ public record OrchestratorClustersApi(
 
     private ApiResponse pauseAll(ApiRequest request, Duration time, String message) {
         return written(
-                handler.commit(request, () -> writes.append(writes.pauseCommand("", null, time, ""))),
+                handler.commit(
+                        request,
+                        () -> writes.append(
+                                writes.pauseCommand("", null, time, ""),
+                                request.caller().nameInHistory())),
                 TextNode.valueOf(time.isZero() ? "enabled" : "disabled"),
                 message);
     }
@@ -350,7 +354,11 @@ public record OrchestratorClustersApi(
             return failed("no monitored cluster has the server " + name);
         }
         ApiResponse response = written(
-                handler.commit(request, () -> writes.append(writes.pauseCommand(alias, server, time, reason))),
+                handler.commit(
+                        request,
+                        () -> writes.append(
+                                writes.pauseCommand(alias, server, time, reason),
+                                request.caller().nameInHistory())),
                 OrchestratorInstancesApi.key(server),
                 name + result);
         return PausesApi.awaitExclusion(node, alias, server).thenApply(done -> response);

@@ -28,10 +28,7 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
     private static final Duration EXCLUSION_TIMEOUT = Duration.ofSeconds(5);
 
     @RequestSchema("pauseCluster")
-    record Pause(@JsonProperty("for") String duration, boolean dryRun) {}
-
-    @RequestSchema("beginMaintenance")
-    record Maintenance(@JsonProperty("for") String duration, @Nullable String reason, boolean dryRun) {}
+    record Pause(@JsonProperty("for") String duration, @Nullable String reason, boolean dryRun) {}
 
     @ResponseSchema(value = "Written", isPart = true)
     record PausedAll(@Nullable Instant pausedUntil) {}
@@ -45,17 +42,17 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
 
         router.addAsync("PUT", "/v1/pause", request -> {
                     Pause body = Json.body(request.body(), Pause.class);
-                    return pauseAll(request, duration(body.duration()), body.dryRun());
+                    return pauseAll(request, duration(body.duration()), Fields.reason(body.reason()), body.dryRun());
                 })
-                .addWithDryRun("DELETE", "/v1/pause", request -> pauseAll(request, Duration.ZERO, false))
+                .addWithDryRun("DELETE", "/v1/pause", request -> pauseAll(request, Duration.ZERO, "", false))
                 .addAsync("POST", "/v1/clusters/{alias}/acknowledge", this::acknowledge)
                 .addAsync("PUT", pause, request -> {
                     Pause body = Json.body(request.body(), Pause.class);
-                    return pause(request, null, duration(body.duration()), "", body.dryRun());
+                    return pause(request, null, duration(body.duration()), Fields.reason(body.reason()), body.dryRun());
                 })
                 .addWithDryRun("DELETE", pause, request -> pause(request, null, Duration.ZERO, "", false))
                 .addAsync("PUT", maintenance, request -> {
-                    Maintenance body = Json.body(request.body(), Maintenance.class);
+                    Pause body = Json.body(request.body(), Pause.class);
                     return pause(
                             request,
                             server(request),
@@ -79,12 +76,16 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
                 .thenApply(response -> json.withCluster(response, alias));
     }
 
-    private CompletableFuture<ApiResponse> pauseAll(ApiRequest request, Duration time, boolean dryRunField) {
-        Command.Pause command = service.pauseCommand("", null, time, "");
+    private CompletableFuture<ApiResponse> pauseAll(
+            ApiRequest request, Duration time, String reason, boolean dryRunField) {
+        Command.Pause command = service.pauseCommand("", null, time, reason);
         if (DryRuns.isRequested(request, dryRunField)) {
             return CompletableFuture.completedFuture(dryRuns.ofGroup(command));
         }
-        return writes.write(request, () -> Pauses.commit(service, node::state, command))
+        return writes.write(
+                        request,
+                        () -> Pauses.commit(
+                                service, node::state, command, request.caller().nameInHistory()))
                 .thenApply(response -> response.withFields(
                         new PausedAll(ClusterJson.deadline(node.state().pausedUntil()))));
     }
@@ -97,7 +98,10 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
         if (DryRuns.isRequested(request, dryRunField)) {
             return CompletableFuture.completedFuture(dryRuns.ofCluster(alias, command));
         }
-        return writes.write(request, () -> Pauses.commit(service, node::state, command))
+        return writes.write(
+                        request,
+                        () -> Pauses.commit(
+                                service, node::state, command, request.caller().nameInHistory()))
                 .thenCompose(response ->
                         awaitExclusion(node, alias, server).thenApply(done -> json.withCluster(response, alias)));
     }

@@ -388,7 +388,7 @@ paths:
       x-role: write
       requestBody: &pause
         required: true
-        content: { application/json: { schema: { type: object, properties: { for: &for { type: string, example: "2h", description: "From 1m to 30d." }, dryRun: *dryRun }, required: [for], additionalProperties: false } } }
+        content: { application/json: { schema: { type: object, properties: { for: { type: string, example: "2h", description: "From 1m to 30d." }, reason: *reason, dryRun: *dryRun }, required: [for], additionalProperties: false } } }
       responses: *writeOrDryRun
     delete:
       operationId: resumeCluster
@@ -402,9 +402,7 @@ paths:
       operationId: beginMaintenance
       summary: Put a server into maintenance
       x-role: write
-      requestBody:
-        required: true
-        content: { application/json: { schema: { type: object, properties: { for: *for, reason: *reason, dryRun: *dryRun }, required: [for], additionalProperties: false } } }
+      requestBody: *pause
       responses: *writeOrDryRun
     delete:
       operationId: endMaintenance
@@ -1080,7 +1078,8 @@ components:
     RemedyAction:
       description: >-
         The command of a step as data; null if no kind describes it. It applies to the cluster that has the problem,
-        except that resume-all ends the pause of all clusters. Only a last resort can be a force-failover.
+        except that resume-all ends the pause of all clusters. As a safe step, its command is only the dry run, whose
+        result the operator must read first. Only a last resort can be a force-failover.
       type: [object, "null"]
       properties:
         kind: { enum: [failover, force-failover, resume, resume-all, acknowledge, end-maintenance, abort, rejoin, rebuild] }

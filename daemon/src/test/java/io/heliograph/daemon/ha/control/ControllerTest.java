@@ -64,7 +64,8 @@ class ControllerTest {
     void when_a_pause_begins_and_expires_then_the_status_follows_at_once(String alias) {
         pause(alias, 60_450);
         assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
-        assertThat(status().worst().remedy().command()).isEqualTo(("heliograph resume " + alias).strip());
+        assertThat(status().worst().remedy().command())
+                .isEqualTo("heliograph resume " + (alias.isEmpty() ? "--dry-run" : alias));
 
         node.runFor(Duration.ofMillis(60_400));
         assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);

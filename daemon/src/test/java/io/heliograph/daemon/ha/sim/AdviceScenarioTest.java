@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.Command;
 import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.condition.Condition;
@@ -84,6 +85,8 @@ class AdviceScenarioTest extends Scenario {
         assertThat(sim.cluster().isReparenting())
                 .as("the aborted failover has started again")
                 .isFalse();
+        assertThat(sim.status().conditions())
+                .anyMatch(each -> each.message().endsWith("has aborted the replacement of the master db2:3306"));
         expectRecoveryBySafeSteps(liveness::isServed);
         assertThat(sim.master()).isNotSameAs(db2);
     }
@@ -152,7 +155,7 @@ class AdviceScenarioTest extends Scenario {
     }
 
     @Test
-    void when_a_pause_holds_a_lossless_failover_then_ending_it_is_the_safe_step() {
+    void when_a_pause_holds_a_lossless_failover_then_a_manual_failover_is_the_safe_step() {
         startWithDb2AsMaster(Setup.semiSync(MYSQL, 4));
         sim.operator.pause(null, HOUR);
 
@@ -160,8 +163,39 @@ class AdviceScenarioTest extends Scenario {
         sim.leader().restart();
         sim.run(REACTION_MILLIS);
 
-        assertThat(safeCommand()).isEqualTo("heliograph resume orders");
+        assertThat(safeCommand()).isEqualTo("heliograph failover orders");
         expectRecoveryBySafeSteps(liveness::isServed);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_two_pauses_and_a_cooldown_hold_a_failover_then_one_problem_names_them_and_one_step_ends_it(
+            String version) {
+        start(Setup.semiSync(version, 4));
+        sim.operator.prefer(db2);
+        db1.kill();
+        expectMaster(db2);
+        expectCompletion();
+        sim.run(4_000);
+        pauseAs("alice", Simulation.ALIAS, "upgrade");
+        pauseAs("bob", "", "rewiring");
+        db2.kill();
+        sim.run(REACTION_MILLIS);
+
+        assertThat(sim.status().has(Condition.FAILOVER_UNAVAILABLE)).isFalse();
+        assertThat(sim.status().worst().message())
+                .containsSubsequence("alice", "upgrade", "bob", "rewiring", "cooldown", "replaced the master db1:3306");
+        assertThat(sim.status().worst().remedy().action())
+                .isEqualTo(new Remedy.Action(Remedy.Action.Kind.FAILOVER, null));
+
+        runShownCommand();
+        sim.expect("applications write again", REACTION_MILLIS, liveness::isServed);
+        assertThat(sim.safety.lostWrites()).isZero();
+    }
+
+    private void pauseAs(String by, String alias, String reason) {
+        long now = sim.leader().wallMillis();
+        sim.operator.commit(new Command.Attributed(by, new Command.Pause(alias, null, now + HOUR, now, reason)));
     }
 
     @ParameterizedTest

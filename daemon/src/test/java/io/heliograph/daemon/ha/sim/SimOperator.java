@@ -88,7 +88,7 @@ final class SimOperator {
         return (leader == null ? sim.nodes.get(0) : leader).wallMillis();
     }
 
-    private boolean commit(Command command) {
+    boolean commit(Command command) {
         return sim.log.leader() != null && sim.log.commit(null, command) instanceof CommandResult.Done;
     }
 
@@ -386,7 +386,8 @@ final class SimOperator {
                 yield commit(new Command.Pause(ALIAS, HostPort.parse(words.get(2)), 0, wallMillis(), ""));
             }
             case "rejoin" -> rejoin(HostPort.parse(words.get(3)));
-            case "resume" -> commit(new Command.Pause(words.size() == 2 ? "" : ALIAS, null, 0, wallMillis(), ""));
+                // the dry run for all clusters shows no other cluster here, so the operator goes ahead
+            case "resume" -> commit(new Command.Pause(words.contains(ALIAS) ? ALIAS : "", null, 0, wallMillis(), ""));
             case "publish" -> {
                 mustTidy = true;
                 yield commit(setMaster(HostPort.parse(words.get(3))));

@@ -74,7 +74,14 @@ class ConditionsTest {
     private static ClusterStatus status(
             RegisteredCluster cluster, Diagnosis diagnosis, Readiness readiness, int seconds) {
         return new Conditions(
-                        cluster, diagnosis, readiness, List.of(), List.of(), List.of(), Duration.ofSeconds(seconds))
+                        cluster,
+                        diagnosis,
+                        readiness,
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        Duration.ofSeconds(seconds),
+                        false)
                 .status(ClusterStatus.INITIAL, Instant.EPOCH, condition -> condition);
     }
 
@@ -120,7 +127,12 @@ class ConditionsTest {
 
     @Test
     void when_the_master_is_dead_then_the_readiness_says_what_happens() {
-        assertShowsFirstBlocker(status(Condition.DEAD_MASTER, AUTOMATIC, BLOCKED), Condition.DEAD_MASTER);
+        assertThat(status(Condition.DEAD_MASTER, AUTOMATIC, BLOCKED).conditions())
+                .singleElement()
+                .satisfies(held -> {
+                    assertThat(held.facts()).endsWith("first cause", "second cause");
+                    assertThat(held.remedy()).isEqualTo(Advice.start(DB1).or(Advice.failover("orders")));
+                });
         assertThat(status(Condition.DEAD_MASTER, AUTOMATIC, READY).message()).contains("failover to db2:3306");
         assertThat(status(Condition.DEAD_MASTER, FailoverPolicy.NONE, BLOCKED)
                         .worst()
@@ -128,6 +140,33 @@ class ConditionsTest {
                         .lastResort()
                         .command())
                 .isEqualTo("heliograph failover orders");
+    }
+
+    @Test
+    void when_a_fault_also_blocks_a_paused_failover_then_the_advice_is_about_that_fault() {
+        Blocker fault = new Blocker(Blocker.Kind.DEAD_REPLICA, DB2, "fault", Advice.start(DB2));
+
+        ClusterStatus status = status(Condition.DEAD_MASTER, AUTOMATIC, new Readiness.Blocked(List.of(FIRST, fault)));
+
+        assertThat(status.conditions()).hasSize(1);
+        assertThat(status.worst().facts()).endsWith(fault.message(), FIRST.message());
+        assertThat(status.worst().remedy()).isEqualTo(fault.remedy());
+    }
+
+    @Test
+    void when_the_pause_of_a_restore_holds_a_failover_then_none_is_offered_and_resuming_is_the_last_resort() {
+        RegisteredCluster cluster = cluster(DB1, AUTOMATIC, null);
+        Diagnosis dead = Diagnosis.of(cluster, Detection.keep(Condition.DEAD_MASTER), VIEW, Diagnosis.NONE, 0);
+        Readiness paused = new Readiness.Blocked(
+                List.of(new Blocker(Blocker.Kind.PAUSED, null, "restored", Advice.RESUME_AFTER_RESTORE)));
+
+        Remedy remedy = new Conditions(cluster, dead, paused, List.of(), List.of(), List.of(), Duration.ZERO, true)
+                .status(ClusterStatus.INITIAL, Instant.EPOCH, condition -> condition)
+                .worst()
+                .remedy();
+
+        assertThat(remedy.withoutLastResort()).isEqualTo(Advice.start(DB1));
+        assertThat(remedy.lastResort().command()).isEqualTo("heliograph resume");
     }
 
     @Test

@@ -57,9 +57,9 @@ class ReadTrafficTest {
                 new Monitoring(Monitoring.Kind.MYSQL, List.of(DB1, DB2, DB3), List.of()),
                 FailoverPolicy.manual(List.of(DB2)),
                 null,
-                new FailoverRestrictions(List.of(new FailoverRestrictions.Pause(DB2, MAINTENANCE_UNTIL, "")), 0),
-                false,
-                Tenure.NONE);
+                new FailoverRestrictions(
+                        List.of(new FailoverRestrictions.Pause(DB2, MAINTENANCE_UNTIL, "", "")), 0, null),
+                false, Tenure.NONE);
         return ReadTraffic.problem(cluster, server, Replicas.view(cluster, view), Set.of(), 5_000, millis);
     }
 

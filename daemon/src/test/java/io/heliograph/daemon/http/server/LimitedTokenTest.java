@@ -7,6 +7,7 @@ import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.auth.Tokens;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
+import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import io.heliograph.testing.FreePorts;
 import java.time.InstantSource;
@@ -179,6 +180,24 @@ class LimitedTokenTest {
         assertThat(rename("boss", "orders", "sales").body()).contains("sales").doesNotContain("logins");
         assertThat(rename("boss", "sales", TestNode.WITH_OWN_LOGINS).body()).contains("logins have changed");
         assertThat(setAlias("boss", "db1:3306", "orders").body()).contains("logins have changed");
+    }
+
+    @Test
+    void when_callers_pause_automatic_failover_then_each_caller_and_reason_is_recorded() {
+        String body = "{\"for\":\"1h\",\"reason\":\"%s\"}";
+        node.client.call("PUT", "/v1/pause", body.formatted("rewiring"), as("boss"));
+        node.client.call("PUT", "/v1/clusters/orders/pause", body.formatted("upgrade"), as("hook"));
+
+        ReplicatedState state = node.state.machine().state();
+        assertThat(List.of(
+                        state.pause(),
+                        state.clusters()
+                                .get("orders")
+                                .orElseThrow()
+                                .restrictions()
+                                .pauseOf(null)))
+                .extracting(pause -> pause.by() + ": " + pause.reason())
+                .containsExactly("boss, token: rewiring", "hook, token: upgrade");
     }
 
     private Reply rename(String caller, String from, String to) {

@@ -320,7 +320,7 @@ class SettingsApiTest {
         succeed("DELETE", ORDERS + "/pause", "");
         assertThat(node.state.machine().state().pausedUntil()).isZero();
         assertThat(cluster().restrictions().pauses())
-                .containsExactly(new FailoverRestrictions.Pause(DB2, until, "upgrade"));
+                .containsExactly(new FailoverRestrictions.Pause(DB2, until, "upgrade", ""));
 
         succeed("DELETE", ORDERS + "/maintenance/db2:3306", "");
         assertThat(cluster().restrictions().pauses()).isEmpty();

@@ -150,10 +150,14 @@ class V1ApiTest {
     void when_failovers_are_paused_then_the_status_says_until_when() throws Exception {
         monitoring();
         long now = System.currentTimeMillis();
-        node.state.apply(new Command.Pause("", null, now + 60_000, now, ""));
+        node.state.apply(new Command.Attributed("alice", new Command.Pause("", null, now + 60_000, now, "rewiring")));
         node.state.apply(new Command.Pause("orders", HostPort.parse("db2:3306"), now + 60_000, now, ""));
         assertThat(client.get("/v1/status").json().path("pauses").toString())
-                .contains("automatic failover is paused until 2", "db2:3306 is in maintenance until 2");
+                .contains(
+                        "automatic failover is paused until 2",
+                        "alice",
+                        "rewiring",
+                        "db2:3306 is in maintenance until 2");
     }
 
     @Test

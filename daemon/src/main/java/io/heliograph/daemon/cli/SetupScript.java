@@ -52,7 +52,8 @@ final class SetupScript {
     private static final String REPLICATION_PRIVILEGES = "replication slave|backup_admin";
 
     private static final String MONITOR_PRIVILEGES =
-            "process|replication client|slave monitor|select on performance_schema\\.replication_(group_members|connection_(configuration|status))";
+            "process|replication client|slave monitor|select on performance_schema\\.replication_(group_members|connection_(configuration|status))"
+                    + "|select on performance_schema\\.(metadata_locks|threads)";
 
     private static final String ADMIN_PRIVILEGES = String.join(
             "|",
@@ -178,6 +179,7 @@ final class SetupScript {
         return !needs.path("accounts").isEmpty()
                 || !needs.path("semiSyncPlugins").isEmpty()
                 || needs.path("clonePlugin").asBoolean()
+                || needs.path("lockPlugin").asBoolean()
                 || needs.path("flushCommits").asBoolean()
                 || needs.hasNonNull("writableReplicaId");
     }
@@ -254,6 +256,12 @@ final class SetupScript {
         }
         if (needs.path("flushCommits").asBoolean()) {
             sql.add("set global sync_binlog = 1, global innodb_flush_log_at_trx_commit = 1");
+        }
+        if (needs.path("lockPlugin").asBoolean()) {
+            // some packages lack the library, and the script must not fail there
+            sql.add("set @install = if(exists (" + Flavor.MISSING_LOCK_PLUGIN
+                    + "), 'install soname ''metadata_lock_info''', 'do 0')");
+            sql.addAll(List.of("prepare install from @install", "execute install"));
         }
     }
 

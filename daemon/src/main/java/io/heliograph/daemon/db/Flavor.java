@@ -20,6 +20,10 @@ import java.util.regex.Pattern;
  */
 public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
 
+    /** MariaDB's {@link #missingLockPluginQuery}. */
+    public static final String MISSING_LOCK_PLUGIN = "select 1 as missing from information_schema.all_plugins"
+            + " where plugin_library = 'metadata_lock_info.so' and plugin_status = 'NOT INSTALLED'";
+
     private static final Pattern PATCH = Pattern.compile("\\d+\\.\\d+\\.(\\d{1,9})");
 
     /** Counts the statements that change accounts, including replicated ones. Needs no privilege. */
@@ -229,6 +233,15 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
      * {@code performance_schema}.
      */
     public abstract String lockHolderQuery();
+
+    /** What the {@link #lockHolderQuery} needs, besides {@code PROCESS}. */
+    public abstract List<String> lockHolderPrivileges();
+
+    /**
+     * Selects a row if the {@link #lockHolderQuery} needs a plugin that the server can install, but has not installed.
+     * Empty if that query needs no plugin.
+     */
+    public abstract Optional<String> missingLockPluginQuery();
 
     /**
      * A read-only statement with which an administrator finds the connection that blocks writes, on a default

@@ -188,6 +188,16 @@ final class MariaDbFlavor extends Flavor {
     }
 
     @Override
+    public List<String> lockHolderPrivileges() {
+        return List.of();
+    }
+
+    @Override
+    public Optional<String> missingLockPluginQuery() {
+        return Optional.of(MISSING_LOCK_PLUGIN);
+    }
+
+    @Override
     public String findLockHolder() {
         return "select id, user, host, time, left(info, 60) as statement from information_schema.processlist"
                 + " where command in (\"Sleep\", \"Query\", \"Execute\") and state not like \"Waiting for%\""

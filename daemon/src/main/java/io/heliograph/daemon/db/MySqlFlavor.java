@@ -183,6 +183,16 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
+    public List<String> lockHolderPrivileges() {
+        return List.of("select on performance_schema.metadata_locks", "select on performance_schema.threads");
+    }
+
+    @Override
+    public Optional<String> missingLockPluginQuery() {
+        return Optional.empty();
+    }
+
+    @Override
     public String findLockHolder() {
         return "select processlist_id, processlist_user, processlist_time, object_type, object_name, lock_type" + LOCKS
                 + " where processlist_id <> connection_id() and (processlist_state like \"Waiting for%\") is not true"

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
  * @param accounts empty except for the master, from where they replicate
  * @param semiSyncPlugins the plugins to install, as in {@link OptionFile#semiSyncSides}; empty for none
  * @param clonePlugin whether the clone plugin must be installed
+ * @param lockPlugin whether MariaDB's plugin {@code metadata_lock_info} should be installed
  * @param flushCommits whether it needs the {@link Prerequisite#FLUSH_VARIABLES} set to 1
  * @param writableReplicaId its {@link ServerStatus#id} if it is a replica that accepts writes; otherwise null
  * @param gaps why it may lack more; one line each
@@ -17,6 +18,7 @@ public record ServerNeeds(
         List<Account> accounts,
         List<String> semiSyncPlugins,
         boolean clonePlugin,
+        boolean lockPlugin,
         boolean flushCommits,
         @Nullable String writableReplicaId,
         List<String> gaps) {

@@ -26,10 +26,17 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.DriverManager;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
@@ -65,7 +72,11 @@ class DoctorIT {
                     IntStream.rangeClosed(1, 3)
                             .mapToObj(i -> servers.server(i).address())
                             .toList(),
-                    servers::run);
+                    servers::run,
+                    () -> DriverManager.getConnection(
+                            servers.server(1).jdbcUrl(),
+                            servers.server(1).user(),
+                            servers.server(1).password()));
             assertRequireIsKept(servers::run, sql -> servers.query(1, sql));
         }
     }
@@ -88,8 +99,10 @@ class DoctorIT {
                         "start replica",
                         "set global super_read_only = 1");
             }
-            setUp(servers.stream().map(MySqlServer::address).toList(), (server, statements) -> servers.get(server - 1)
-                    .run(statements));
+            setUp(
+                    servers.stream().map(MySqlServer::address).toList(),
+                    (server, statements) -> servers.get(server - 1).run(statements),
+                    () -> DriverManager.getConnection(master.jdbcUrl(), master.user(), master.password()));
             assertThat(servers.get(1).query("select @@super_read_only")).isEqualTo("1");
             assertRequireIsKept((server, statements) -> master.run(statements), master::query);
         } finally {
@@ -125,6 +138,7 @@ class DoctorIT {
                                     List.of(servers.server(2).address())))
                     .orThrow();
             pipe(generateSql(master), servers.server(1));
+            pipe(generateSql(servers.server(2).address()), servers.server(2));
             await("the accounts").atMost(Patience.seconds(30)).untilAsserted(() -> assertThat(
                             checklist().path("checks"))
                     .filteredOn(check -> !check.path("neededFor").asText().equals("auto-failover"))
@@ -278,7 +292,7 @@ class DoctorIT {
         return doctor.stderr();
     }
 
-    private void setUp(List<String> servers, Client client) throws Exception {
+    private void setUp(List<String> servers, Client client, Callable<Connection> master) throws Exception {
         Map<String, Object> monitor = login("o'monitor", "monitor");
         monitor.put("trust-server-keys", true);
         Map<String, Object> topology = Map.of(
@@ -310,6 +324,7 @@ class DoctorIT {
                 client.run(server, statements);
             }
             awaitNothingMissing();
+            assertStatusNamesLockHolder(master);
             assertNewServerGetsItsAccounts(client);
 
             client.run(
@@ -340,6 +355,32 @@ class DoctorIT {
             assertThat(cli("-c", "set-cluster-alias", "-i", "orders", "-alias", "sales")
                             .stderr())
                     .contains("logins have changed");
+        }
+    }
+
+    private void assertStatusNamesLockHolder(Callable<Connection> master) throws Exception {
+        try (Connection holder = master.call();
+                Statement locking = holder.createStatement();
+                Connection writer = master.call();
+                Statement writing = writer.createStatement();
+                ResultSet id = locking.executeQuery("select connection_id()")) {
+            id.next();
+            String kill = "'kill " + id.getLong(1) + "'";
+            writing.execute("create database locked");
+            writing.execute("create table locked.numbers (i int primary key)");
+            locking.execute("flush tables with read lock");
+            FutureTask<Boolean> write =
+                    new FutureTask<>(() -> writing.execute("insert into locked.numbers values (1)"));
+            new Thread(write).start();
+            try {
+                await("the holder")
+                        .pollInterval(Duration.ofSeconds(2))
+                        .atMost(Patience.seconds(30))
+                        .untilAsserted(() -> assertThat(cli("status").stdout()).contains("writes-blocked", kill));
+            } finally {
+                locking.execute("unlock tables");
+            }
+            write.get();
         }
     }
 

@@ -148,7 +148,9 @@ public record LoginCheck(
     private static List<String> recommended(Flavor flavor, boolean isAdmin) {
         return isAdmin
                 ? union(flavor.accountsPrivileges(), List.of(Privileges.LIST_TABLES))
-                : union(List.of(Privileges.PROCESS), flavor.heartbeatPrivileges());
+                : union(
+                        List.of(Privileges.PROCESS),
+                        union(flavor.heartbeatPrivileges(), flavor.lockHolderPrivileges()));
     }
 
     private static List<String> union(List<String> some, List<String> others) {

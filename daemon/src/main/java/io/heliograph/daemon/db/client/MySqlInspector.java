@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -223,6 +224,12 @@ public final class MySqlInspector implements AutoCloseable {
         return admin.run("select @@global." + admin.flavor().adminPortOption().name() + " as setting").stream()
                 .map(row -> row.getOrDefault("setting", ""))
                 .anyMatch(value -> !value.isEmpty() && !value.equals("0"));
+    }
+
+    /** See {@link Flavor#missingLockPluginQuery}. */
+    public synchronized boolean lacksLockPlugin() throws ServerError, IOException {
+        Optional<String> query = admin.flavor().missingLockPluginQuery();
+        return query.isPresent() && !admin.run(query.get()).isEmpty();
     }
 
     /** The IP addresses or host names from which its replicas are connected. */

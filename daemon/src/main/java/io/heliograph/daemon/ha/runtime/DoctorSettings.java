@@ -52,12 +52,15 @@ final class DoctorSettings {
                 exam.needs(server).semiSyncPlugins = OptionFile.semiSyncSides(known);
             }
             if (status == null) {
+                // the script that creates the accounts may be the only one that the operator runs on this MariaDB
+                exam.needs(server).lockPlugin = logins.stream().anyMatch(login -> !login.needsSemiSyncPlugins());
                 exam.add(server, Need.SWITCHOVER, State.UNKNOWN, "its settings were not checked");
                 continue;
             }
             exam.optionFiles.put(server, OptionFile.of(status, source, allowsNoDataLoss, isPromotable, runsEvents));
             checkSettings(server, status, isPromotable);
             checkAdminPort(server, status.flavor().adminPortOption());
+            checkLockPlugin(server);
 
             // the preflight checks report only that such a server does not replicate
             GtidSet errant = divergence.extraOn(server);
@@ -83,6 +86,19 @@ final class DoctorSettings {
                     State.WARNING,
                     "has no port for administrators, so you can be locked out at max_connections; add " + option.name()
                             + " = " + option.value() + " to its option file, and restart it");
+        }
+    }
+
+    private void checkLockPlugin(HostPort server) {
+        if (ServerRequest.outcomeOf(connections.get(server)::lacksLockPlugin)
+                .result()
+                .orElse(false)) {
+            exam.add(
+                    server,
+                    Need.MONITORING,
+                    State.WARNING,
+                    "lacks the plugin metadata_lock_info, so the status cannot name the session that holds a global lock");
+            exam.needs(server).lockPlugin = true;
         }
     }
 

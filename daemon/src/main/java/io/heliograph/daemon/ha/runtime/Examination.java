@@ -42,6 +42,7 @@ final class Examination {
         final Set<String> gaps = new LinkedHashSet<>();
         List<String> semiSyncPlugins = List.of();
         boolean clonePlugin;
+        boolean lockPlugin;
         boolean flushCommits;
 
         @Nullable
@@ -52,6 +53,7 @@ final class Examination {
                     List.copyOf(accounts),
                     semiSyncPlugins,
                     clonePlugin,
+                    lockPlugin,
                     flushCommits,
                     writableReplicaId,
                     List.copyOf(gaps));

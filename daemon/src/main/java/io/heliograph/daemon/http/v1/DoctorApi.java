@@ -64,6 +64,7 @@ public record DoctorApi(LocalNode node, LiveController controller, Declarations 
             List<Account> accounts,
             List<String> semiSyncPlugins,
             boolean clonePlugin,
+            boolean lockPlugin,
             boolean flushCommits,
             @Nullable String writableReplicaId,
             List<String> gaps) {
@@ -73,6 +74,7 @@ public record DoctorApi(LocalNode node, LiveController controller, Declarations 
                     needs.accounts().stream().map(Account::of).toList(),
                     needs.semiSyncPlugins(),
                     needs.clonePlugin(),
+                    needs.lockPlugin(),
                     needs.flushCommits(),
                     needs.writableReplicaId(),
                     needs.gaps());

@@ -412,7 +412,7 @@ final class Commands {
                         .as(Command.ForgetStores::new));
     }
 
-    public static Command.RecordStores recordStores(String node) {
+    private static Command.RecordStores recordStores(String node) {
         return new Command.RecordStores(
                 node,
                 List.of(new KnownStore(

@@ -251,7 +251,7 @@ public final class HealthCollector {
         long now = System.currentTimeMillis();
         List<String> lines = new ArrayList<>();
         if (state.pausedUntil() > now) {
-            lines.add(ReadinessText.paused(state.pause()) + "; end the pause with " + Commands.RESUME_ALL);
+            lines.add(ReadinessText.paused(state.pause()) + "; see what its end would do with " + Commands.RESUME_ALL + " --dry-run");
         }
         for (RegisteredCluster cluster : state.clusters().monitored()) {
             cluster.restrictions().pauses().stream()

@@ -38,8 +38,7 @@ class DashboardTest {
                 .filter(panel -> panel.path("title").asText().equals(title))
                 .findFirst()
                 .orElseThrow()
-                .at("/targets/0/expr")
-                .asText();
+                .at("/targets/0/expr").asText().replace("$cluster", "orders|manual");
     }
 
     /** @param command {@code check} or {@code test} */
@@ -84,5 +83,35 @@ class DashboardTest {
                                 query("Failover readiness"),
                                 query("Replication lag"),
                                 query("Duration of the last failover and switchover")));
+    }
+
+    /** The node dc3 is cut off. In the second minute, no node has a quorum. */
+    @Test
+    void when_nodes_disagree_then_the_table_trusts_those_with_a_quorum_and_prefers_an_old_master() throws IOException {
+        promtool(
+                "test",
+                """
+                tests:
+                  - interval: 1m
+                    input_series:
+                      - { series: 'heliograph_raft_has_quorum{instance="dc1"}', values: '1 0' }
+                      - { series: 'heliograph_raft_has_quorum{instance="dc3"}', values: '0 0' }
+                      - { series: 'heliograph_named_master{instance="dc1",cluster="orders",data_centre="dc1",master="db2"}', values: '0 0' }
+                      - { series: 'heliograph_named_master{instance="dc1",cluster="orders",data_centre="dc3",master="db1"}', values: '1 1' }
+                      - { series: 'heliograph_named_master{instance="dc3",cluster="orders",data_centre="dc1",master="db0"}', values: '1 1' }
+                      - { series: 'heliograph_named_master{instance="dc3",cluster="orders",data_centre="dc3",master="db1"}', values: '0 0' }
+                      - { series: 'heliograph_named_master{instance="dc1",cluster="unselected",data_centre="dc1",master="db9"}', values: '0 0' }
+                    promql_expr_test:
+                      - expr: '%1$s'
+                        exp_samples:
+                          - { labels: '{cluster="orders",data_centre="dc1",master="db2"}', value: 0 }
+                          - { labels: '{cluster="orders",data_centre="dc3",master="db1 (old master)"}', value: 1 }
+                      - expr: '%1$s'
+                        eval_time: 1m
+                        exp_samples:
+                          - { labels: '{cluster="orders",data_centre="dc1",master="db0 (old master)"}', value: 1 }
+                          - { labels: '{cluster="orders",data_centre="dc3",master="db1 (old master)"}', value: 1 }
+                """
+                        .formatted(query("The master in each data centre")));
     }
 }

@@ -48,7 +48,7 @@ final class ReplicationTree {
                 (depth == 0 ? "" : "   ".repeat(depth - 1) + "+- ")
                         + address(server)
                         + ClusterText.suffix("@", server.path("dataCentre")),
-                server.at("/health/state").asText(),
+                server.path("state").asText(),
                 server.hasNonNull("lagSeconds") && !isMaster(server)
                         ? server.path("lagSeconds").asText() + " s"
                         : "",

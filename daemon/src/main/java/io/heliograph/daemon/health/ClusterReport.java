@@ -20,6 +20,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -141,9 +142,7 @@ public record ClusterReport(
     public Badge health() {
         List<Problem> problems = problems();
         if (!problems.isEmpty()) {
-            return new Badge(
-                    problems.get(0).severity(),
-                    problems.get(0).condition().kind().text());
+            return Badge.of(problems.get(0));
         } else if (status == null || status.equals(ClusterStatus.INITIAL)) {
             return new Badge(null, status == null ? "not monitored" : "not probed");
         }
@@ -152,21 +151,44 @@ public record ClusterReport(
                 status.conditions().isEmpty() ? "healthy" : status.condition().text());
     }
 
-    /** The readiness. During an outage that starts no failover, it must not suggest that one will come. */
-    public Badge failover() {
+    /** The worst of the {@link #problems} that is about one server; empty if none is. */
+    public Optional<Problem> problemOf(HostPort server) {
+        return problems().stream()
+                .filter(each -> server.equals(serverOf(each.condition())))
+                .findFirst();
+    }
+
+    /** Null for a condition of the whole cluster, such as a pause. */
+    private @Nullable HostPort serverOf(ActiveCondition condition) {
+        return switch (condition.kind()) {
+            case DEAD_MASTER,
+                    UNREACHABLE_MASTER,
+                    MASTER_READ_ONLY,
+                    WRITES_BLOCKED,
+                    UNCONFIRMED_MASTER,
+                    COMMITTING_ALONE,
+                    PROBE_FAILED,
+                    DATA_CHANGED,
+                    TOO_MANY_CONNECTIONS,
+                    UNMET_PREREQUISITE -> Objects.requireNonNullElse(condition.server(), master.address());
+            default -> condition.server();
+        };
+    }
+
+    /**
+     * The readiness in a few words; null if automatic failover is off. During an outage that starts no failover, it
+     * must not suggest that one will come.
+     */
+    public @Nullable String failover() {
         if (!isAutomatic) {
-            return new Badge(null, "off");
-        } else if (readiness() instanceof Readiness.Blocked blocked) {
-            return new Badge(
-                    Severity.WARNING,
-                    "blocked: " + blocked.blockers().get(0).kind().text());
-        } else if (readiness() == null) {
-            return Badge.UNKNOWN;
+            return null;
+        } else if (status == null || status.readiness() == null) {
+            return "unknown";
+        } else if (status.readiness() instanceof Readiness.Blocked blocked) {
+            return "blocked: " + blocked.blockers().get(0).kind().text();
         }
-        boolean isOtherOutage = problems().stream()
-                        .anyMatch(each -> each.severity() == Severity.CRITICAL && !each.is(Condition.OLD_MASTER))
-                && problems().stream().noneMatch(each -> each.is(Condition.DEAD_MASTER));
-        return isOtherOutage ? new Badge(Severity.WARNING, "only if the master dies") : new Badge(Severity.OK, "ready");
+        boolean isOtherOutage = status.worst().severity() == Severity.CRITICAL && !status.has(Condition.DEAD_MASTER);
+        return isOtherOutage ? "only if the master dies" : "ready";
     }
 
     /** Whether a problem of this cluster says that a server in this data centre does not respond. */

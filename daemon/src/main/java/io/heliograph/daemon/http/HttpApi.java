@@ -124,9 +124,8 @@ public final class HttpApi {
         members.addTo(router);
         new EpochApi(node, epochs, service, writes).addTo(router);
         new TokensApi(node, service, writes, tokens, InstantSource.system()).addTo(router);
-        PendingApi pending = new PendingApi(node);
-        pending.addTo(router);
-        new OverviewApi(node, status, pending, controller).addTo(router);
+        new PendingApi(node).addTo(router);
+        new OverviewApi(node, status, controller).addTo(router);
         events.addTo(router);
         new HealthApi(node, controller, metrics).addTo(router);
         new ReloadApi(reload).addTo(router);

@@ -19,12 +19,12 @@ class ReplicationTreeTest {
             throws IOException {
         ReplicationTree tree = tree(
                 """
-                {'server':'db0:1','health':{'state':'unreachable'},'probes':{
+                {'server':'db0:1','state':'unreachable','probes':{
                   'dc1':{'state':'unreachable','note':'refused'},'dc2':{'state':'unreachable','note':'timed out'}}},
-                {'server':'db1:1','source':'db3:1','health':{'state':'replicating'},'position':'0-2-5','lagSeconds':12,'probes':{
+                {'server':'db1:1','source':'db3:1','state':'replicating','position':'0-2-5','lagSeconds':12,'probes':{
                   'dc1':{'state':'reachable','receiving':true,'note':'lag 12 s'}}},
-                {'server':'db2:1','dataCentre':'dc2','health':{'state':'writable'},'position':'0-2-9','semiSync':'waits for 1 ACK'},
-                {'server':'db3:1','source':'db2:1','health':{'state':'replicating'},'position':'0-2-9','lagSeconds':0,'semiSync':'off'}""");
+                {'server':'db2:1','dataCentre':'dc2','state':'writable','position':'0-2-9','semiSync':'waits for 1 ACK'},
+                {'server':'db3:1','source':'db2:1','state':'replicating','position':'0-2-9','lagSeconds':0,'semiSync':'off'}""");
 
         assertThat(tree.table().lines(false))
                 .containsExactly(

@@ -105,7 +105,18 @@ class HealthTest {
 
         expect("CRITICAL orders writes-blocked", "WARNING orders dead-replica");
         assertThat(orders.problems().get(0).severity()).isEqualTo(Severity.CRITICAL);
-        assertThat(orders.failover().severity()).isEqualTo(Severity.WARNING);
+        assertThat(orders.failover()).isEqualTo("only if the master dies");
+    }
+
+    @Test
+    void when_servers_have_problems_then_each_gets_its_own_and_none_gets_that_of_the_whole_cluster() {
+        ClusterReport orders = add("orders", READY, DEAD_DB3, condition(Condition.WRITES_BLOCKED, null));
+        ClusterReport paused = add("paused", READY, condition(Condition.FAILOVER_UNAVAILABLE, null));
+
+        assertThat(orders.problemOf(DB1).map(Badge::of)).contains(new Badge(Severity.CRITICAL, "writes-blocked"));
+        assertThat(orders.problemOf(Reports.DB2)).isEmpty();
+        assertThat(orders.problemOf(DB3).map(Badge::of)).contains(new Badge(Severity.WARNING, "dead-replica"));
+        assertThat(paused.problemOf(DB1)).isEmpty();
     }
 
     @Test

@@ -3,16 +3,18 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.daemon.auth.Caller;
 import io.heliograph.daemon.auth.Role;
+import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.condition.Condition.Severity;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.health.Badge;
 import io.heliograph.daemon.health.ClusterReport;
 import io.heliograph.daemon.health.Health;
-import io.heliograph.daemon.health.MemberStatus;
-import io.heliograph.daemon.health.NodeHealth;
-import io.heliograph.daemon.health.StoreDelivery;
+import io.heliograph.daemon.health.NamedMaster;
+import io.heliograph.daemon.health.Problem;
+import io.heliograph.daemon.health.Subject;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
+import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.LazyList;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -23,31 +25,36 @@ import java.time.Instant;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code GET /v1/overview}: one row for each cluster, problems first, with every badge that the web page shows. The
- * node searches, sorts and limits the rows, so that the response stays small however many clusters there are.
+ * {@code GET /v1/overview}: one row for each cluster, with the master that each data centre names. Every severity comes
+ * from the problems of {@link Health}. The node filters, sorts and limits the rows, so that the response stays small
+ * however many clusters there are.
  */
-public record OverviewApi(LocalNode node, StatusApi status, PendingApi pending, LiveController controller) {
+public record OverviewApi(LocalNode node, StatusApi status, LiveController controller) {
 
     private static final int DEFAULT_ROWS = 100;
     private static final int MAX_PROBLEMS = 5;
-    private static final Comparator<Ranked> PROBLEMS_FIRST = Comparator.comparing(Ranked::severity)
-            .thenComparing(Ranked::delivery)
+    private static final Comparator<Ranked> STALE_FIRST = Comparator.comparing(
+                    (Ranked each) -> each.has(NamedMaster.State.OLD))
+            .thenComparing(Ranked::severity)
+            .thenComparing(Ranked::hasProblem)
             .reversed()
             .thenComparing(each -> each.cluster().alias());
 
     @ResponseSchema("Overview")
     record Overview(
             int total,
+            int monitored,
             int matching,
             @Nullable String caller,
             @Nullable String denied,
@@ -60,12 +67,19 @@ public record OverviewApi(LocalNode node, StatusApi status, PendingApi pending, 
             LazyList<Row> clusters) {}
 
     record NodeSeverity(String id, Severity severity, Map<String, Severity> stores) {
-        static NodeSeverity of(NodeHealth node) {
+        static NodeSeverity of(String id, Health health) {
+            List<Problem> own = health.problems().stream()
+                    .flatMap(Problem::flatten)
+                    .filter(each -> each.subject().type() == Subject.Type.NODE
+                            && each.subject().name().equals(id))
+                    .toList();
+            BinaryOperator<Severity> worse = BinaryOperator.maxBy(Comparator.<Severity>naturalOrder());
             return new NodeSeverity(
-                    node.id(),
-                    node.severity(),
-                    node.status().stores().stream()
-                            .collect(Collectors.toMap(MemberStatus.Store::name, node::severityOf)));
+                    id,
+                    own.stream().map(Problem::severity).reduce(Severity.OK, worse),
+                    own.stream()
+                            .filter(each -> !each.subject().store().isEmpty())
+                            .collect(Collectors.toMap(each -> each.subject().store(), Problem::severity, worse)));
         }
     }
 
@@ -77,54 +91,54 @@ public record OverviewApi(LocalNode node, StatusApi status, PendingApi pending, 
             @Nullable Integer replicating,
             @Nullable Integer lagSeconds,
             Badge health,
-            Badge failover,
-            List<OnNode> delivery) {}
+            @Nullable String failover,
+            @Nullable Instant changedAt,
+            List<Named> named) {}
 
-    record OnNode(String node, @JsonUnwrapped Badge badge, List<InStore> stores) {}
+    record Named(@JsonUnwrapped NamedMaster named, @Nullable Severity severity) {
+        static Named of(NamedMaster named) {
+            return new Named(
+                    named,
+                    named.state() == NamedMaster.State.OLD
+                            ? Condition.OLD_MASTER.impact().severity()
+                            : null);
+        }
+    }
 
-    record InStore(String name, @JsonUnwrapped Badge badge, @Nullable HostPort staleMaster, String error) {}
+    private record Ranked(RegisteredCluster cluster, ClusterReport report, Severity severity) {
+        boolean has(NamedMaster.State state) {
+            return report.named().stream().anyMatch(each -> each.state() == state);
+        }
 
-    /** @param delivery the worst badge of any store */
-    private record Ranked(RegisteredCluster cluster, ClusterReport report, Severity severity, Severity delivery) {}
+        /** Missing keys are listed as a problem of their store. */
+        boolean hasProblem() {
+            return severity != Severity.OK || has(NamedMaster.State.NONE);
+        }
+    }
 
     public void addTo(Router router) {
         router.addAsync("GET", "/v1/overview", request -> {
-            request.checkQueryNames(Set.of("search", "cluster", "limit"));
+            request.checkQueryNames(Set.of("search", "cluster", "problems", "offset", "limit"));
             int limit = Fields.limit(request, DEFAULT_ROWS);
             if (limit > 0) {
                 node.checkCaughtUp(); // without rows, a starting node can still report on the members
             }
-            // in this order: a write set that a node had applied, and then no longer had pending, was delivered
-            return status.collector().health().thenCompose(health -> pending.all()
-                    .thenApplyAsync(backlogs -> {
-                        Map<String, List<StoreDelivery>> stores = new LinkedHashMap<>();
-                        health.nodes().forEach(each -> stores.put(each.id(), storesOf(each, backlogs)));
-                        return ApiResponse.ok(overview(request, health, stores, limit));
-                    }));
+            return status.collector()
+                    .health()
+                    .thenApplyAsync(health -> ApiResponse.ok(overview(request, health, limit)));
         });
     }
 
-    private List<StoreDelivery> storesOf(NodeHealth member, List<PendingApi.OfMember> backlogs) {
-        if (!(member.status() instanceof MemberStatus.Node reachable)) {
-            return List.of();
+    private static int offset(ApiRequest request) {
+        String text = request.query("offset").orElse("0");
+        if (!text.matches("[0-9]{1,9}")) {
+            throw HttpProblem.badRequest("the parameter offset should be a number of rows, not '" + text + "'");
         }
-        PendingApi.Backlog backlog = backlogs.stream()
-                .filter(each -> each.id().equals(member.id()))
-                .findFirst()
-                .map(PendingApi.OfMember::backlog)
-                .orElse(PendingApi.Backlog.UNKNOWN);
-        return reachable.stores().stream()
-                .map(store -> new StoreDelivery(
-                        reachable,
-                        store,
-                        member.severityOf(store),
-                        backlog.heldBy(store.name()),
-                        backlog.isComplete(store.name()) && node.log().status().hasQuorum()))
-                .toList();
+        return Integer.parseInt(text);
     }
 
-    /** @param stores by member */
-    private Overview overview(ApiRequest request, Health health, Map<String, List<StoreDelivery>> stores, int limit) {
+    private Overview overview(ApiRequest request, Health health, int limit) {
+        boolean onlyProblems = Fields.queryFlag(request, "problems");
         Collection<RegisteredCluster> all = node.state().clusters().all();
         // the problems and the rows rest on the same status of each cluster
         Map<String, ClusterReport> reports = health.clusters().stream()
@@ -134,14 +148,16 @@ public record OverviewApi(LocalNode node, StatusApi status, PendingApi pending, 
                 .map(alias -> Stream.of(node.cluster(alias)))
                 .orElseGet(all::stream)
                 .filter(cluster -> search.isEmpty() || matches(cluster, search))
-                .map(cluster -> rank(
-                        cluster,
-                        reports.computeIfAbsent(
-                                cluster.alias(), alias -> status.collector().report(cluster)),
-                        stores.values()))
-                .sorted(PROBLEMS_FIRST)
+                .map(cluster -> {
+                    ClusterReport report = reports.computeIfAbsent(
+                            cluster.alias(), alias -> status.collector().report(cluster));
+                    return new Ranked(cluster, report, report.severity());
+                })
+                .filter(each -> !onlyProblems || each.hasProblem())
+                .sorted(STALE_FIRST)
                 .toList();
-        List<Ranked> shown = matching.stream().limit(limit).toList();
+        List<Ranked> shown =
+                matching.stream().skip(offset(request)).limit(limit).toList();
         Map<String, Map<HostPort, Integer>> lags = shown.isEmpty()
                 ? Map.of()
                 : controller.lags(
@@ -152,29 +168,19 @@ public record OverviewApi(LocalNode node, StatusApi status, PendingApi pending, 
         Caller caller = request.caller();
         return new Overview(
                 all.size(),
+                node.state().clusters().monitored().size(),
                 matching.size(),
                 caller.nameInHistory().isEmpty() ? null : caller.name(),
                 denial(caller, null),
                 ClusterJson.deadline(node.state().pausedUntil()),
                 node.age(),
                 status.render(health, MAX_PROBLEMS),
-                health.nodes().stream().map(NodeSeverity::of).toList(),
+                health.nodes().stream()
+                        .map(each -> NodeSeverity.of(each.id(), health))
+                        .toList(),
                 waiting.size(),
                 waiting.stream().limit(limit).toList(),
-                LazyList.of(
-                        shown, each -> row(each, stores, lags.get(each.cluster().alias()), caller)));
-    }
-
-    private static Ranked rank(
-            RegisteredCluster cluster, ClusterReport report, Collection<List<StoreDelivery>> members) {
-        return new Ranked(
-                cluster,
-                report,
-                report.severity(),
-                members.stream()
-                        .map(stores -> StoreDelivery.worstOf(stores, cluster).rank())
-                        .max(Comparator.naturalOrder())
-                        .orElse(Severity.OK));
+                LazyList.of(shown, each -> row(each, lags.get(each.cluster().alias()), caller)));
     }
 
     private static boolean matches(RegisteredCluster cluster, String search) {
@@ -200,11 +206,8 @@ public record OverviewApi(LocalNode node, StatusApi status, PendingApi pending, 
     }
 
     /** @param lags null if this node does not probe the cluster */
-    private Row row(
-            Ranked ranked,
-            Map<String, List<StoreDelivery>> stores,
-            @Nullable Map<HostPort, Integer> lags,
-            Caller caller) {
+    private Row row(Ranked ranked, @Nullable Map<HostPort, Integer> lags, Caller caller) {
+
         RegisteredCluster cluster = ranked.cluster();
         ClusterReport report = ranked.report();
         HostPort master = cluster.master().address();
@@ -227,21 +230,9 @@ public record OverviewApi(LocalNode node, StatusApi status, PendingApi pending, 
                 knownLags.stream().max(Comparator.naturalOrder()).orElse(null),
                 report.health(),
                 report.failover(),
-                stores.entrySet().stream()
-                        .map(each -> onNode(each.getKey(), each.getValue(), cluster))
-                        .toList());
-    }
-
-    private OnNode onNode(String id, List<StoreDelivery> stores, RegisteredCluster cluster) {
-        return new OnNode(
-                id,
-                StoreDelivery.worstOf(stores, cluster),
-                stores.stream()
-                        .map(each -> new InStore(
-                                each.store().name(),
-                                each.badge(cluster),
-                                each.staleMaster(node.state(), cluster),
-                                each.store().lastError()))
-                        .toList());
+                Optional.ofNullable(cluster.formerMaster())
+                        .map(former -> Instant.ofEpochMilli(former.replacedAt()))
+                        .orElse(null),
+                report.named().stream().map(Named::of).toList());
     }
 }

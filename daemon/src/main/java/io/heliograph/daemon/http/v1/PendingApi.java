@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,20 +34,7 @@ public final class PendingApi {
     @ResponseSchema("listPending")
     record OfMember(String id, boolean reachable, @JsonUnwrapped @Nullable Backlog backlog) {}
 
-    record Backlog(Map<String, List<Head>> stores, List<String> truncated) {
-        static final Backlog UNKNOWN = new Backlog(Map.of(), List.of());
-
-        /** The revision that the store holds, by head key. */
-        Map<String, Long> heldBy(String store) {
-            return stores.getOrDefault(store, List.of()).stream()
-                    .collect(Collectors.toMap(Head::head, Head::delivered, Math::max));
-        }
-
-        /** Whether it lists all write sets that the store lacks. */
-        boolean isComplete(String store) {
-            return stores.containsKey(store) && !truncated.contains(store);
-        }
-    }
+    record Backlog(Map<String, List<Head>> stores, List<String> truncated) {}
 
     record Head(String head, long desired, long delivered) {}
 
@@ -68,7 +54,7 @@ public final class PendingApi {
     }
 
     /** The response's body. */
-    CompletableFuture<List<OfMember>> all() {
+    private CompletableFuture<List<OfMember>> all() {
         return query.broadcast(new Empty(), TIMEOUT).thenApply(PendingApi::list);
     }
 

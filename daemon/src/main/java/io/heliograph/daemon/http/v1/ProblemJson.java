@@ -6,6 +6,7 @@ import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.condition.Condition.Severity;
 import io.heliograph.daemon.health.ClusterReport;
 import io.heliograph.daemon.health.Problem;
+import io.heliograph.daemon.health.Subject;
 import io.heliograph.net.HostPort;
 import java.time.Instant;
 import java.util.List;
@@ -17,6 +18,7 @@ record ProblemJson(
         Condition name,
         Severity severity,
         String subject,
+        @Nullable String cluster,
         String title,
         @Nullable HostPort server,
         @Nullable Instant since,
@@ -30,7 +32,12 @@ record ProblemJson(
     /** The loss of a data centre can have thousands. */
     private static final int MAX_CONSEQUENCES = 6;
 
-    record Consequence(Condition name, String subject, List<String> facts, Remedy.@Nullable LastResort lastResort) {}
+    record Consequence(
+            Condition name,
+            String subject,
+            @Nullable String cluster,
+            List<String> facts,
+            Remedy.@Nullable LastResort lastResort) {}
 
     static List<ProblemJson> listOf(ClusterReport cluster) {
         return cluster.problems().stream().map(ProblemJson::of).toList();
@@ -46,6 +53,7 @@ record ProblemJson(
                 condition.kind(),
                 condition.severity(),
                 problem.subject().toString(),
+                clusterOf(problem),
                 problem.title(),
                 condition.server(),
                 condition.since().equals(Instant.EPOCH) ? null : condition.since(),
@@ -66,7 +74,14 @@ record ProblemJson(
         return new Consequence(
                 condition.kind(),
                 problem.subject().toString(),
+                clusterOf(problem),
                 condition.sentences(),
                 Objects.equals(own, ofCause.lastResort()) ? null : own);
+    }
+
+    private static @Nullable String clusterOf(Problem problem) {
+        return problem.subject().type() == Subject.Type.CLUSTER
+                ? problem.subject().name()
+                : null;
     }
 }

@@ -90,7 +90,7 @@ public record TopologyApi(
             List<ProblemJson> problems,
             @JsonUnwrapped ClusterJson.Monitored monitored,
             Badge health,
-            Badge failover,
+            @Nullable String failover,
             @JsonInclude(Include.NON_NULL) @Nullable OperationJson lastOperation,
             List<Server> servers) {}
 
@@ -108,7 +108,8 @@ public record TopologyApi(
             @Nullable String position,
             @Nullable String semiSync,
             @Nullable String errantTransactions,
-            Badge health) {}
+            String state,
+            @Nullable Badge problem) {}
 
     record Probe(@JsonUnwrapped Finding finding, long ageMillis, long sinceMillis) {}
 
@@ -219,6 +220,7 @@ public record TopologyApi(
             Map<String, Map<HostPort, ProbeResult>> byNode = new LinkedHashMap<>();
             reports.forEach((member, report) ->
                     byNode.put(member.id(), report.clusters().getOrDefault(alias, Map.of())));
+            ClusterReport shown = collector.report(cluster);
             List<Server> servers = new ArrayList<>();
             ClusterView merged = LiveController.merge(cluster, byNode.values());
             Candidates candidates = Candidates.forSwitchover(cluster, merged, System.currentTimeMillis());
@@ -243,14 +245,14 @@ public record TopologyApi(
                         probe.isReachable() ? probe.server().position().toString() : null,
                         semiSync(status),
                         Objects.toString(errant, null),
-                        Badge.ofServer(server, cluster, probe, candidates, errant)));
+                        stateOf(server, cluster, probe),
+                        shown.problemOf(server).map(Badge::of).orElse(null)));
             }
-            return ApiResponse.ok(topology(cluster, servers));
+            return ApiResponse.ok(topology(cluster, shown, servers));
         });
     }
 
-    private Topology topology(RegisteredCluster cluster, List<Server> servers) {
-        ClusterReport shown = collector.report(cluster);
+    private Topology topology(RegisteredCluster cluster, ClusterReport shown, List<Server> servers) {
         ClusterStatus status = Objects.requireNonNullElse(shown.status(), ClusterStatus.INITIAL);
         return new Topology(
                 cluster.master().address(),
@@ -264,6 +266,36 @@ public record TopologyApi(
                 shown.failover(),
                 OperationJson.lastOf(cluster),
                 servers);
+    }
+
+    /** What a server does, in a few words. Only the cluster's problems say whether that is a fault. */
+    private static String stateOf(HostPort server, RegisteredCluster cluster, ProbeResult probe) {
+        boolean isMaster = server.equals(cluster.master().address());
+        if (cluster.roles().isOutOfService(server) && !probe.writable()) {
+            return cluster.roles().runningRebuild(server).isPresent() ? "rebuilding" : "incomplete";
+        } else if (!isMaster && cluster.isInMaintenance(server, System.currentTimeMillis()) && !probe.writable()) {
+            return probe.isReachable() ? "in maintenance" : "in maintenance, unreachable";
+        } else if (probe.isSecondAddress()) {
+            return "second address";
+        }
+        return switch (probe.state()) {
+            case NOT_PROBED -> "not probed";
+            case UNREACHABLE, REFUSING -> "unreachable";
+            case OUT_OF_SERVICE -> "out of service";
+            case FAILED, OTHER_IDENTITY -> "probe failed";
+            case REACHABLE -> {
+                if (probe.writable()) {
+                    yield probe.server().blockedWrites() == null ? "writable" : "writes blocked";
+                } else if (isMaster) {
+                    yield "read-only";
+                } else if (!probe.receiving()) {
+                    yield "not receiving";
+                }
+                yield probe.server().sources().stream().allMatch(ServerStatus.Source::isApplying)
+                        ? "replicating"
+                        : "not applying";
+            }
+        };
     }
 
     /** Null if the variables are unknown. */

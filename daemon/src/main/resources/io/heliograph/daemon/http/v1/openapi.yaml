@@ -847,11 +847,13 @@ paths:
   /v1/overview:
     get:
       operationId: getOverview
-      summary: One row for each cluster, problems first, with its health, failover readiness and delivery to every store
+      summary: One row for each cluster, with the master that each data centre names; old masters come first, then other problems
       x-role: read
       parameters:
         - { name: search, in: query, description: "A part of the alias or of any server's address, in any case.", schema: { type: string } }
         - { name: cluster, in: query, description: Only this alias; 404 if it is unknown., schema: { type: string } }
+        - { name: problems, in: query, description: "Only clusters that have a problem, or no master in some data centre.", schema: { type: boolean, default: false } }
+        - { name: offset, in: query, description: The number of rows to skip., schema: { type: integer, minimum: 0, default: 0 } }
         - { name: limit, in: query, schema: { type: integer, minimum: 0, maximum: 1000, default: 100 } }
       responses:
         "200": { description: Waits up to three seconds for a member that does not respond., content: { application/json: { schema: { $ref: "#/components/schemas/Overview" } } } }
@@ -1093,6 +1095,7 @@ components:
         name: { description: "The condition; see docs/runbooks/README.md.", type: string }
         severity: { $ref: "#/components/schemas/Severity" }
         subject: { description: "A cluster, a node, a store as NODE/STORE, or the group.", type: string }
+        cluster: &subjectCluster { description: The subject if it is a cluster; otherwise null., type: [string, "null"] }
         title: { description: One sentence without a full stop., type: string }
         server: { description: "The server that it is about; null for the master, or the whole subject.", type: [string, "null"] }
         since: { description: Null unless the probes of a cluster have found it., type: [string, "null"], format: date-time }
@@ -1105,11 +1108,11 @@ components:
           type: array
           items:
             type: object
-            properties: { name: { type: string }, subject: { type: string }, facts: *facts, lastResort: { $ref: "#/components/schemas/LastResort" } }
-            required: [name, subject, facts, lastResort]
+            properties: { name: { type: string }, subject: { type: string }, cluster: *subjectCluster, facts: *facts, lastResort: { $ref: "#/components/schemas/LastResort" } }
+            required: [name, subject, cluster, facts, lastResort]
             additionalProperties: false
         consequenceCount: { type: integer }
-      required: [name, severity, subject, title, server, since, facts, impact, remedy, runbook, consequences, consequenceCount]
+      required: [name, severity, subject, cluster, title, server, since, facts, impact, remedy, runbook, consequences, consequenceCount]
       additionalProperties: false
     Withdrawn: { type: boolean, description: "Whether the master is withdrawn, because it is dead or a failover has begun to replace it. The keys still name it, unless they are blank." }
     Blank: { type: boolean, description: "Whether the keys are empty, because of the setting topology.blank-after." }
@@ -1235,16 +1238,17 @@ components:
       properties:
         status: { description: "As /v1/status?limit=5, from the same state as the rows.", $ref: "#/components/schemas/GroupStatus" }
         total: { description: Number of clusters that have a master., type: integer }
-        matching: { description: "Number of those that match the query, before the limit.", type: integer }
+        monitored: { description: Number of monitored clusters., type: integer }
+        matching: { description: "Number of clusters that match the query, before the limit.", type: integer }
         waitingCount: { description: "Number of declared clusters that match search, and wait for their first master.", type: integer }
         waiting: { description: "Their aliases, up to the limit.", type: array, items: { type: string } }
         caller: { description: The name of the token or certificate; null without authentication., type: [string, "null"] }
         denied: { description: Why the caller may not change the whole group; null if it may., type: [string, "null"] }
-        quorum: { description: "If false, the responding node may have missed changes, and reports no store as current.", type: boolean }
+        quorum: { description: "If false, the responding node may have missed changes.", type: boolean }
         asOf: { $ref: "#/components/schemas/AsOf" }
         pausedUntil: { description: The end of the pause of all clusters., $ref: "#/components/schemas/Deadline" }
         nodes:
-          description: The worst problem of each member and store, as in /v1/status.
+          description: The worst problem of each member and store, as in /v1/status. A store without a problem is left out.
           type: array
           items: { type: object, properties: { id: { type: string }, severity: { $ref: "#/components/schemas/Severity" }, stores: { type: object, additionalProperties: { $ref: "#/components/schemas/Severity" } } }, required: [id, severity, stores], additionalProperties: false }
         clusters:
@@ -1259,40 +1263,34 @@ components:
               replicating: { description: "Number of those that reported their lag to this node in the last ten seconds; null for PostgreSQL, and until it has probed all.", type: [integer, "null"] }
               lagSeconds: { description: The highest replication lag that this node knows., type: [integer, "null"] }
               health: { $ref: "#/components/schemas/Badge" }
-              failover: { description: Readiness for an automatic failover., $ref: "#/components/schemas/Badge" }
-              delivery:
-                description: For each member, the state of its worst store, and of each. A member that does not respond has no stores.
+              failover: &failoverState { description: "The readiness in a few words for display; null if automatic failover is off.", type: [string, "null"] }
+              changedAt: { description: When the master last changed; null if it never has., type: [string, "null"], format: date-time }
+              named:
+                description: What the worst store of each data centre names. All rows list the data centres in the same order.
                 type: array
                 items:
                   type: object
                   properties:
+                    dataCentre: { type: string }
                     node: { type: string }
-                    severity: *badgeSeverity
-                    state: &deliveryState { enum: [current, pending, not applied, down, parked, fenced, blanked, not published, store has drift, unknown] }
-                    stores:
-                      type: array
-                      items:
-                        type: object
-                        properties:
-                          name: { type: string }
-                          severity: *badgeSeverity
-                          state: *deliveryState
-                          staleMaster: { description: "The earlier master that the store still names, if the history tells.", type: [string, "null"] }
-                          error: { type: string }
-                        required: [name, severity, state, staleMaster, error]
-                        additionalProperties: false
-                  required: [node, severity, state, stores]
+                    store: { type: string }
+                    state: { description: "pending: a change is on its way. none: the keys are empty, or cannot be published. unknown: the node does not respond, and has no external store.", enum: [current, none, pending, unknown, old] }
+                    master: { description: "Null if it is unknown, or there is none.", type: [string, "null"] }
+                    evidence: { description: "confirmed: the store has acknowledged this value. last-known: the store or its node does not respond.", enum: [confirmed, read, last-known, unknown] }
+                    since: { description: Since when the store has lacked the master., type: [string, "null"], format: date-time }
+                    severity: { description: That of the problem old-master; null in any other state., enum: [warning, critical, null] }
+                  required: [dataCentre, node, store, state, master, evidence, since, severity]
                   additionalProperties: false
-            required: [alias, master, denied, replicas, replicating, lagSeconds, health, failover, delivery]
+            required: [alias, master, denied, replicas, replicating, lagSeconds, health, failover, changedAt, named]
             additionalProperties: false
-      required: [status, total, matching, waitingCount, waiting, caller, denied, quorum, asOf, pausedUntil, nodes, clusters]
+      required: [status, total, monitored, matching, waitingCount, waiting, caller, denied, quorum, asOf, pausedUntil, nodes, clusters]
       additionalProperties: false
     Topology:
       type: object
       properties:
         master: { $ref: "#/components/schemas/HostPort" }
         health: { $ref: "#/components/schemas/Badge" }
-        failover: { $ref: "#/components/schemas/Badge" }
+        failover: *failoverState
         conditions: { $ref: "#/components/schemas/Conditions" }
         condition: { type: string, description: "The first of the most severe conditions, or none; severity, since and message describe it." }
         severity: { $ref: "#/components/schemas/Severity" }
@@ -1316,7 +1314,8 @@ components:
               blocker: { type: string, description: Why it cannot; empty if it can. }
               known: { type: boolean, description: "Whether it is recorded as a replica of the master, so that its promotion by another tool is accepted." }
               lagSeconds: { type: [integer, "null"] }
-              health: { $ref: "#/components/schemas/Badge" }
+              state: { description: "What it does, in a few words for display, such as replicating.", type: string }
+              problem: { description: The worst of the cluster's problems that is about this server., oneOf: [{ $ref: "#/components/schemas/Badge" }, { type: "null" }] }
               source: { description: The server that it replicates from., type: [string, "null"] }
               receiving: { description: Whether replication from its source is running., type: boolean }
               position: { description: "Its GTID set, or PostgreSQL's WAL position; null if no node reaches it.", type: [string, "null"] }
@@ -1324,7 +1323,7 @@ components:
               semiSync: { description: "Its semi-sync setting, such as: waits for 1 ACK, sends ACKs, off.", type: [string, "null"] }
               errantTransactions: { description: "A GTID set, empty for none; null for the master, and if they cannot be determined.", type: [string, "null"] }
               probes: { description: The last probe result of each node., type: object, additionalProperties: { $ref: "#/components/schemas/ProbeResult" } }
-            required: [server, dataCentre, eligible, blocker, known, lagSeconds, health, source, receiving, position, version, semiSync, errantTransactions, probes]
+            required: [server, dataCentre, eligible, blocker, known, lagSeconds, state, problem, source, receiving, position, version, semiSync, errantTransactions, probes]
             additionalProperties: false
         problems: { $ref: "#/components/schemas/HealthProblems" }
       required: [master, health, failover, conditions, condition, severity, since, message, proposal, withdrawn, blank, monitoring, rebuilds, readiness, servers, problems]

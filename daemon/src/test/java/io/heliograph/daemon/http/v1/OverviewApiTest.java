@@ -25,16 +25,16 @@ class OverviewApiTest {
         return node.client.get("/v1/overview" + query).json().path("clusters");
     }
 
-    /** Waits for one line for each row: the alias, and its state in each data centre. */
-    private static void awaitDelivery(TestNode node, String query, String... expected) {
+    /** Waits for one line for each row: the alias, and what the data centres name. */
+    private static void awaitNamed(TestNode node, String query, String... expected) {
         await().atMost(Patience.seconds(20)).untilAsserted(() -> assertThat(rows(node, query))
                 .extracting(row -> row.path("alias").asText() + ": "
                         + String.join(
                                 ", ",
-                                row.path("delivery")
+                                row.path("named")
                                         .valueStream()
-                                        .map(each -> each.path("state").asText())
-                                        .sorted()
+                                        .map(each -> each.path("master").asText() + " "
+                                                + each.path("state").asText())
                                         .toList()))
                 .containsExactly(expected));
     }
@@ -45,25 +45,39 @@ class OverviewApiTest {
         try (Trio trio = new Trio().open()) {
             trio.setMaster("a", "db1:1");
             trio.setMaster("b", "db2:1");
-            awaitDelivery(trio.dc1, "", "a: current, current, current", "b: current, current, current");
+            String unchanged = "a: db1:1 current, db1:1 current, db1:1 current";
+            awaitNamed(trio.dc1, "", unchanged, "b: db2:1 current, db2:1 current, db2:1 current");
 
             Trio.takeDown(trio.dc2);
             trio.setMaster("b", "db3:1");
             trio.setMaster("b", "db4:1");
 
-            awaitDelivery(trio.dc1, "", "b: current, current, down", "a: current, current, current");
-            assertThat(rows(trio.dc1, "?cluster=b").findValuesAsText("staleMaster"))
-                    .containsOnlyOnce("db2:1");
+            String stale = "b: db4:1 current, db2:1 old, db4:1 current";
+            awaitNamed(trio.dc1, "", stale, unchanged);
+            awaitNamed(trio.dc1, "?problems=true", stale);
+            JsonNode overview = trio.dc1.client.get("/v1/overview").json();
+            assertThat(overview.at("/clusters/0/health/severity").asText()).isEqualTo("critical");
+            assertThat(overview.at("/clusters/0/named").findValuesAsText("severity"))
+                    .containsExactly("null", "critical", "null");
+            assertThat(overview.path("nodes"))
+                    .filteredOn(node -> node.path("severity").asText().equals("critical"))
+                    .extracting(node -> node.path("id").asText())
+                    .containsExactly("dc2");
+            assertThat(overview.findValues("changedAt"))
+                    .extracting(JsonNode::isTextual)
+                    .containsExactly(true, false);
         }
     }
 
     @Test
-    void when_a_node_does_not_respond_then_its_stores_are_not_shown_as_current() throws Exception {
+    void when_a_node_does_not_respond_then_its_master_is_only_the_last_known_one() throws Exception {
         try (Trio trio = new Trio().open()) {
             trio.setMaster("a", "db1:1");
+            awaitNamed(trio.dc1, "", "a: db1:1 current, db1:1 current, db1:1 current");
             trio.dc3.log.becomeSilent();
 
-            awaitDelivery(trio.dc1, "", "a: current, current, unknown");
+            assertThat(rows(trio.dc1, "").findValuesAsText("evidence"))
+                    .containsExactly("confirmed", "confirmed", "last-known");
         }
     }
 
@@ -71,21 +85,10 @@ class OverviewApiTest {
     void when_a_node_has_not_applied_a_master_then_its_stores_are_not_shown_as_current() throws Exception {
         try (Trio trio = new Trio().open()) {
             trio.setMaster("a", "db1:1");
+            awaitNamed(trio.dc1, "", "a: db1:1 current, db1:1 current, db1:1 current");
             trio.dc1.state.setMaster("a", "db2:1");
 
-            awaitDelivery(trio.dc1, "", "a: current, not applied, not applied");
-        }
-    }
-
-    @Test
-    void when_the_responding_node_has_no_quorum_then_no_store_is_shown_as_current() throws Exception {
-        try (Trio trio = new Trio().open()) {
-            trio.setMaster("a", "db1:1");
-            awaitDelivery(trio.dc2, "", "a: current, current, current");
-
-            trio.dc2.log.loseLeader();
-
-            awaitDelivery(trio.dc2, "", "a: unknown, unknown, unknown");
+            awaitNamed(trio.dc1, "", "a: db2:1 current, db1:1 old, db1:1 old");
         }
     }
 
@@ -96,13 +99,13 @@ class OverviewApiTest {
             node.delivery.open();
             IntStream.range(0, 1_100).forEach(i -> node.state.setMaster("c" + i, "db" + i + ":1"));
 
-            List<String> states = IntStream.range(0, 10)
-                    .mapToObj(digit -> rows(node, "?limit=1000&search=c" + digit))
+            List<String> states = IntStream.of(0, 1_000)
+                    .mapToObj(offset -> rows(node, "?limit=1000&offset=" + offset))
                     .flatMap(JsonNode::valueStream)
-                    .map(row -> row.at("/delivery/0/state").asText())
+                    .map(row -> row.at("/named/0/state").asText())
                     .toList();
 
-            assertThat(states).hasSize(1_100).contains("unknown").doesNotContain("current");
+            assertThat(states).hasSize(1_100).doesNotContain("current", "");
         }
     }
 
@@ -118,6 +121,7 @@ class OverviewApiTest {
             assertThat(all.json().path("total").asInt()).isEqualTo(10_000);
             assertThat(all.json().path("clusters")).hasSize(100);
             assertThat(all.body()).hasSizeLessThan(100_000);
+            assertThat(rows(node, "?offset=9998").findValuesAsText("alias")).containsExactly("c9998", "c9999");
             assertThat(rows(node, "?search=SPAR")).singleElement().satisfies(row -> {
                 assertThat(row.path("alias").asText()).isEqualTo("c7");
                 assertThat(row.path("replicas").asInt()).isEqualTo(1);
@@ -191,6 +195,8 @@ class OverviewApiTest {
     @CsvSource({
         "overview?limit=1001, 400",
         "overview?limit=-1, 400",
+        "overview?offset=-1, 400",
+        "overview?problems=yes, 400",
         "overview?serach=a, 400",
         "overview?cluster=nosuch, 404",
         "status?limit=x, 400",

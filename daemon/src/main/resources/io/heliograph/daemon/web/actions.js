@@ -2,7 +2,7 @@
 
 import { clusterPath, Problem, send } from "./api.js";
 import { html, nothing, render } from "./lit-html.js";
-import { blockers, healthProblem, mark, outcome, plural, timeline, until } from "./parts.js";
+import { blockers, button, healthProblem, mark, outcome, plural, timeline, until } from "./parts.js";
 
 const PROGRESS_MS = 300;
 const TYPING_MS = 300;
@@ -12,19 +12,38 @@ const sleep = (millis) => new Promise((resolve) => setTimeout(resolve, millis));
 
 const element = document.getElementById("dialog");
 let current = null;
-element.addEventListener("close", () => !element.open && (current = null));
+const unread = new Set(); // the dialogs whose change has started, and whose outcome the operator has not seen
 
-// Opens a dialog, and returns its state. A dialog that was closed, or replaced by another, is no longer drawn.
+const isVisible = (state) => current === state && element.open;
+const drawOutcomes = () => dispatchEvent(new Event("outcomes"));
+export const forgetOutcomes = () => unread.clear();
+element.addEventListener("close", drawOutcomes);
+
+// The changes whose dialog was closed while they ran. Each stays on the page until the operator dismisses it.
+export function outcomes() {
+  const hidden = [...unread].filter((state) => !isVisible(state));
+  const card = (state) => html`<article class="card leading">
+    <div class="bar">
+      <h2>${state.title}</h2>
+      ${state.phase === "running" ? "Running…" : button("Dismiss", null, () => (unread.delete(state), drawOutcomes()), "small")}
+    </div>
+    ${state.problem ? failure(state.problem) : state.result}
+  </article>`;
+  return hidden.length ? html`<section id="outcomes" class="stack" role="status">${hidden.map(card)}</section>` : nothing;
+}
+
+// Opens a dialog, and returns its state. A dialog that was closed, or replaced by another, leaves its outcome on the page.
 //   label: of the button that confirms
 //   form(): the content before the confirmation
 //   isReady(): whether the operator may confirm
 //   run(values): makes the change, and returns the outcome to show; may set state.progress meanwhile
 //   onConflict(): brings the form up to date after a 409; without it, the dialog ends
 function open({ title, label, form, isReady = () => true, run, onConflict }) {
-  const state = { phase: "form", progress: nothing, result: nothing, problem: null, isOpen: () => current === state };
+  const state = { title, phase: "form", progress: nothing, result: nothing, problem: null };
   const submit = async (event) => {
     event.preventDefault();
     const values = Object.fromEntries(new FormData(event.target));
+    unread.add(state);
     state.update({ phase: "running", problem: null });
     try {
       state.update({ phase: "done", result: await run(values) });
@@ -32,10 +51,14 @@ function open({ title, label, form, isReady = () => true, run, onConflict }) {
       // an invalid field, or a missing leader, has changed nothing, so that the operator can try again
       const isOutdated = problem.status === 409 && !problem.body.timeline && !problem.body.actual && onConflict;
       state.update({ phase: problem.status === 400 || problem.status === 503 || isOutdated ? "form" : "done", problem });
-      if (isOutdated) {
+      if (isOutdated && isVisible(state)) {
         onConflict();
       }
     }
+    if (isVisible(state)) {
+      unread.delete(state);
+    }
+    drawOutcomes();
     dispatchEvent(new Event("changed"));
   };
   const template = () => html`<form @submit=${submit} data-phase=${state.phase}>
@@ -45,8 +68,8 @@ function open({ title, label, form, isReady = () => true, run, onConflict }) {
       <label>Reason <input name="reason" required pattern=".*\\S.*" maxlength=${MAX_REASON} autocomplete="off" /></label>
     </div>
     <div class="stack" role="status">
-      ${state.phase === "running" ? html`<p>Running… It continues if you close this dialog.</p>${state.progress}` : state.result}
-      ${state.problem ? failure(state.problem) : nothing}
+      ${state.phase === "running" ? html`<p>Running… If you close this dialog, it continues, and the page shows its outcome.</p>${state.progress}` : state.result}
+      ${state.problem ? html`<div id="dialog-error" class="stack">${failure(state.problem)}</div>` : nothing}
     </div>
     <div class="bar end">
       <button type="button" @click=${() => element.close()}>${state.phase === "form" ? "Cancel" : "Close"}</button>
@@ -68,12 +91,13 @@ function open({ title, label, form, isReady = () => true, run, onConflict }) {
   render(nothing, element); // discards the input of the previous dialog
   state.update();
   element.showModal();
+  drawOutcomes();
   focus();
   return state;
 }
 
 function failure({ status, message, body }) {
-  return html`<p id="dialog-error">${mark("critical")} ${message}${status ? "" : "; the change may or may not have been made"}</p>
+  return html`<p>${mark("critical")} ${message}${status ? "" : "; the change may or may not have been made"}</p>
     ${body.blockers?.length > 1 ? blockers(body.blockers) : nothing} ${body.timeline ? html`${outcome(body)}${timeline(body.timeline)}` : nothing}`;
 }
 
@@ -155,12 +179,12 @@ function readinessAfter({ cluster }) {
 }
 
 // kind: "switchover" or "failover". The dialog repeats the dry run whenever the operator changes an option.
-export function reparent(topology, kind) {
-  const path = clusterPath(topology.alias);
+// candidate: the server that is chosen at first; undefined lets the leader choose.
+export function reparent({ alias, master, monitoring }, kind, candidate) {
+  const path = clusterPath(alias);
   const isFailover = kind === "failover";
   const ignored = new Set(); // names of blockers, or "force"
   let unforced = []; // the blockers of the last dry run that ignored none
-  let candidate;
   let plan = null;
   let problem = null;
   let isChecking = false;
@@ -174,9 +198,7 @@ export function reparent(topology, kind) {
     [plan, problem, isChecking] = [null, null, true];
     dialog.update();
     try {
-      plan = await sendDryRun("POST", path + "/" + kind, { candidate, expected: topology.master, dryRun: true, ...options() });
-      // the dialog has a checkbox in place of the command's option
-      plan.blockers.forEach((blocker) => (blocker.message = blocker.message.replace(/; to proceed anyway, add --.*/, "")));
+      plan = await sendDryRun("POST", path + "/" + kind, { candidate, expected: master, dryRun: true, ...options() });
       unforced = ignored.size ? unforced : plan.blockers;
     } catch (e) {
       problem = e;
@@ -203,9 +225,9 @@ export function reparent(topology, kind) {
   // Forcing a failover can also remove blockers that are not marked as ignorable; the forced dry run decides.
   function ignoreOptions() {
     if (isFailover) {
-      return unforced.length ? ignoreOption("force", "Force the failover") : nothing;
+      return unforced.length ? ignoreOption("force", html`Force the failover (<code>--force</code>)`) : nothing;
     }
-    return [...new Set(unforced.filter((blocker) => blocker.ignorable).map((blocker) => blocker.name))].map((name) => ignoreOption(name, "Ignore " + name));
+    return [...new Set(unforced.filter((blocker) => blocker.ignorable).map((blocker) => blocker.name))].map((name) => ignoreOption(name, html`Proceed anyway (<code>--ignore ${name}</code>)`));
   }
 
   function planned() {
@@ -224,7 +246,13 @@ export function reparent(topology, kind) {
 
   const pollOperation = async () => {
     await sleep(PROGRESS_MS);
-    const now = await send("GET", path).catch(() => null);
+    const now = await send("GET", path).catch((e) => {
+      // a rejected token must not be sent again, and a removed cluster has no outcome
+      if ([401, 403, 404].includes(e.status)) {
+        throw new Problem(0, e.message);
+      }
+      return null;
+    });
     // publishing another master by hand removes the operation
     isSuperseded = Boolean(own && now && now.lastOperation?.id !== own.id);
     const last = now?.lastOperation;
@@ -232,7 +260,8 @@ export function reparent(topology, kind) {
       own = last;
     }
     const staleReason = !now ? "This node does not respond" : now.quorum ? "" : "This node has no quorum";
-    dialog.update({ progress: html`${own ? timeline(own.timeline) : nothing} ${staleReason ? html`<p>${mark("warning")} ${staleReason}, so the progress may be out of date.</p>` : nothing}` });
+    const abortButton = own && own.phase !== "done" ? html`<p>${button("Abort…", null, () => abort(alias, kind))}</p>` : nothing;
+    dialog.update({ progress: html`${abortButton} ${own ? timeline(own.timeline) : nothing} ${staleReason ? html`<p>${mark("warning")} ${staleReason}, so the progress may be out of date.</p>` : nothing}` });
   };
 
   // The request ends after 12 seconds, also if the operation is still running. Its outcome then comes from the timeline.
@@ -243,7 +272,7 @@ export function reparent(topology, kind) {
     let failed;
     [own, isSuperseded] = [null, false];
     send("POST", path + "/" + kind, body, reason).then((response) => (result = response), (e) => (failed = e));
-    while (dialog.isOpen() && !result) {
+    while (unread.has(dialog) && !result) {
       await pollOperation();
       // without a response, or with 504, the operation may continue under this leader or the next
       if (failed && !(own && (failed.status === 0 || failed.status === 504))) {
@@ -261,12 +290,12 @@ export function reparent(topology, kind) {
   }
 
   const dialog = open({
-    title: (isFailover ? "Failover of " : "Switchover of ") + topology.alias,
+    title: (isFailover ? "Failover of " : "Switchover of ") + alias,
     label: "Start " + kind,
     form: () => html`<label>Candidate
         <select name="candidate" ?disabled=${isChecking} @change=${choose}>
           <option value="">The best one</option>
-          ${topology.servers.filter((server) => server.server !== topology.master).map((server) => html`<option>${server.server}</option>`)}
+          ${monitoring.servers.filter((server) => server !== master).map((server) => html`<option ?selected=${server === candidate}>${server}</option>`)}
         </select>
       </label>
       <div id="plan" class="stack" role="status">${planned()}</div>
@@ -275,7 +304,7 @@ export function reparent(topology, kind) {
     onConflict: dryRun,
     run: async ({ reason }) => {
       const result = await start(reason);
-      return result && html`${done(html`<code>${result.to}</code> is the master of ${topology.alias}.`)} ${outcome(result)}
+      return result && html`${done(html`<code>${result.to}</code> is the master of ${alias}.`)} ${outcome(result)}
       ${(result.warnings ?? []).map((warning) => html`<p>${mark("warning")} ${warning}</p>`)} ${timeline(result.timeline)}`;
     },
   });
@@ -291,13 +320,13 @@ export function abort(alias, kind) {
     isUseful: ({ lastOperation }) => Boolean(lastOperation) && lastOperation.phase !== "done",
     body: (reason, { lastOperation }) => ({ expectedId: lastOperation.id, expectedPhase: lastOperation.phase }),
     describe: (result) => html`<p>${result.aborted ? "Aborted." : "No operation was running."}</p>
-      ${result.problems.map(healthProblem)}
+      ${result.problems.map((problem) => healthProblem(problem))}
       ${result.cooldownBegan ? html`<p>Automatic failover is in cooldown ${until(result.cooldownUntil)}.</p>` : nothing}`,
   });
 }
 
 // A rebuild can take hours, so the dialog ends when it has begun, and the cluster's view shows the progress.
-export function rebuild({ alias, servers }, server) {
+export function rebuild({ alias, monitoring }, server) {
   const path = clusterPath(alias) + "/rebuild";
   const options = { server };
   let attempt = {}; // the newest dry run: its plan or problem, once it has ended
@@ -321,8 +350,7 @@ export function rebuild({ alias, servers }, server) {
     if (!plan) {
       return problem ? dryRunFailure(problem, () => dryRun()) : html`<p>Running a dry run…</p>`;
     } else if (plan.blockers.length) {
-      const withCheckbox = plan.blockers.map((blocker) => ({ ...blocker, message: blocker.message.replace("add --discard-errant", "tick the box below").replace("with --discard-schema", "below") }));
-      return html`<p>${mark("warning")} The dry run found ${plural(plan.blockers.length, "blocker")}:</p>${blockers(withCheckbox)}`;
+      return html`<p>${mark("warning")} The dry run found ${plural(plan.blockers.length, "blocker")}:</p>${blockers(plan.blockers)}`;
     }
     return html`<p>${mark("critical")} All data on <code>${server}</code> would be erased, and replaced by a copy of <code>${plan.donor}</code> (${plan.method}).</p>
       ${plan.errantTransactions && !options.discardErrant ? html`<p>Its errant transactions would be saved first: <code>${plan.errantTransactions}</code></p>` : nothing}
@@ -332,21 +360,21 @@ export function rebuild({ alias, servers }, server) {
   const dialog = open({
     title: "Rebuild " + server,
     label: "Erase and rebuild",
-    form: () => html`${choice("Donor", "donor", "The best one", servers.map((each) => each.server).filter((each) => each !== server))}
+    form: () => html`${choice("Donor", "donor", "The best one", monitoring.servers.filter((each) => each !== server))}
       ${choice("Method", "method", "The default", ["clone", "hook"])}
       <div id="plan" class="stack" role="status">${planned(attempt)}</div>
       ${options.discardSchemas || attempt.plan?.blockers.some(({ name }) => name === "unique-schemas")
-        ? html`<label>Schemas to discard, separated by commas
+        ? html`<label>Schemas to discard, separated by commas (--discard-schema)
             <input name="discardSchemas" @change=${({ target }) => dryRun({ discardSchemas: target.value.split(",").map((name) => name.trim()).filter(Boolean) })} />
           </label>`
         : nothing}
-      <label class="check"><input type="checkbox" @change=${({ target }) => dryRun({ discardErrant: target.checked })} /> <span>Discard errant transactions without saving them</span></label>`,
+      <label class="check"><input type="checkbox" @change=${({ target }) => dryRun({ discardErrant: target.checked })} /> <span>Discard errant transactions without saving them (<code>--discard-errant</code>)</span></label>`,
     isReady: () => attempt.plan?.blockers.length === 0,
     onConflict: dryRun,
     run: async ({ reason }) => {
       const { donor, method, errantTransactions } = attempt.plan;
       await send("POST", path, { ...options, donor, method, expectedErrant: errantTransactions }, reason);
-      return done("The rebuild has begun. Close this dialog to see its progress.");
+      return done("The rebuild has begun. The cluster's view shows its progress.");
     },
   });
   dryRun();
@@ -365,7 +393,7 @@ export function abortRebuild(alias, server) {
 
 export function acknowledge(alias) {
   openWithDryRun({
-    title: "Acknowledge the failover of " + alias,
+    title: "Acknowledge " + alias,
     label: "Acknowledge",
     method: "POST",
     path: clusterPath(alias) + "/acknowledge",
@@ -452,4 +480,34 @@ export function transferLeadership(id) {
     form: () => html`<p>Changes wait for a moment; delivery to the stores continues.</p>`,
     run: async ({ reason }) => done((await send("POST", "v1/leader", { to: id }, reason)).leader + " is the leader."),
   });
+}
+
+// The overview has not loaded the servers of a cluster, which some dialogs offer as choices.
+function withCluster(alias, openDialog) {
+  send("GET", clusterPath(alias)).then(openDialog, ({ message }) => {
+    unread.add({ title: "Cannot load " + alias, result: html`<p>${message}</p>` });
+    drawOutcomes();
+  });
+}
+
+// The label and the dialog for each kind of the schema RemedyAction that the page can carry out.
+const STEPS = {
+  failover: ["Failover…", (alias, server) => withCluster(alias, (cluster) => reparent(cluster, "failover", server ?? undefined))],
+  resume: ["Resume…", resume],
+  "resume-all": ["Resume all…", () => resume(null)],
+  acknowledge: ["Acknowledge…", acknowledge],
+  "end-maintenance": ["End maintenance…", endMaintenance],
+  abort: ["Abort…", (alias, server) => (server ? abortRebuild(alias, server) : abort(alias, "operation"))],
+  rebuild: ["Rebuild…", (alias, server) => withCluster(alias, (cluster) => rebuild(cluster, server))],
+};
+
+// The button for the safe next step of a HealthProblem. A last resort never gets a button.
+export function nextStep({ cluster, remedy: { action } }, overview) {
+  const [label, openDialog] = STEPS[action?.kind] ?? [];
+  const isForGroup = action?.kind === "resume-all";
+  if (!label || !(cluster || isForGroup)) {
+    return nothing;
+  }
+  const { denied } = overview.clusters.find((row) => !isForGroup && row.alias === cluster) ?? overview;
+  return button(label, denied, () => openDialog(cluster, action.server), "primary");
 }

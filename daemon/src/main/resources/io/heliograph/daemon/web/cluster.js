@@ -1,8 +1,8 @@
-// The view of one cluster: its conditions, readiness, replication topology, published keys and history.
+// The view of one cluster: what each data centre names, and its problems, readiness, replication topology, published keys and history.
 
 import * as actions from "./actions.js";
 import { html, nothing, render, svg } from "./lit-html.js";
-import { blockers, button, change, command, deniedNote, duration, empty, healthProblem, mark, outcome, table, time, timeline, until, verdict } from "./parts.js";
+import { blockers, button, change, deniedNote, duration, healthProblem, mark, namedMaster, outcome, table, time, timeline, until, verdict } from "./parts.js";
 
 export const RECENT_CHANGES = 3;
 
@@ -18,29 +18,31 @@ function tierOf(server, topology, path = []) {
 function serverCard(server, topology, denied) {
   const isMaster = server.server === topology.master;
   const maintenance = topology.monitoring.maintenance.find((each) => each.server === server.server);
-  const canRebuild = !isMaster && topology.monitoring.kind === "mysql" && !topology.rebuilds.some((each) => each.server === server.server && each.running);
+  const hasReplicaActions = !isMaster && topology.monitoring.kind === "mysql" && !topology.rebuilds.some((each) => each.server === server.server && each.running);
+  const promotion = topology.problems.some((each) => each.name === "dead-master") ? "failover" : "switchover";
   const facts = [
     ["Source", server.source && html`<code>${server.source}</code>`],
     ["Version", server.version && html`<span title=${server.version}>${server.version.match(/^[\d.]*(-MariaDB)?/)[0]}</span>`],
     [topology.monitoring.kind === "mysql" ? "GTID" : "WAL", server.position && html`<code>${server.position}</code>`],
     ["Lag", !isMaster && server.lagSeconds !== null && duration(server.lagSeconds * 1000)],
     ["Semi-sync", server.semiSync],
-    ["Errant", server.errantTransactions ? html`<code class="warning">${server.errantTransactions}</code>` : !isMaster && server.position && (server.errantTransactions === null ? "unknown" : "none")],
+    ["Errant", server.errantTransactions ? html`<code>${server.errantTransactions}</code>` : !isMaster && server.position && server.errantTransactions === null && topology.monitoring.kind === "mysql" && "unknown"],
     ["Maintenance", maintenance && html`${until(maintenance.until)} ${maintenance.reason}`],
     // a fault is explained once, above the diagram
-    ["Blocker", server.health.severity === "ok" && server.blocker],
+    ["Blocker", !server.problem && !maintenance && server.blocker],
   ];
   return html`<article class="card server ${isMaster ? "leading" : ""}" data-server=${server.server} data-source=${server.source ?? nothing} data-receiving=${server.receiving}>
     <div class="bar">
       <h4><code>${server.server}</code></h4>
-      <p><strong>${isMaster ? "Master" : "Replica"}</strong> ${verdict(server.health)}</p>
+      <p><strong>${isMaster ? "Master" : "Replica"}</strong> ${server.state} ${server.problem ? verdict(server.problem) : nothing}</p>
     </div>
     <dl>${facts.filter(([, value]) => value).map(([name, value]) => html`<div><dt>${name}</dt> <dd>${value}</dd></div>`)}</dl>
     <div class="bar">
       ${maintenance
         ? button("End maintenance…", denied, () => actions.endMaintenance(topology.alias, server.server), "small")
         : button("Maintenance…", denied, () => actions.beginMaintenance(topology.alias, server.server), "small")}
-      ${canRebuild ? button("Rebuild…", denied, () => actions.rebuild(topology, server.server), "small") : nothing}
+      ${hasReplicaActions ? button("Promote…", denied, () => actions.reparent(topology, promotion, server.server), "small") : nothing}
+      ${hasReplicaActions ? button("Rebuild…", denied, () => actions.rebuild(topology, server.server), "small") : nothing}
       ${topology.monitoring.prefer.includes(server.server) ? html`<span class="tag">preferred</span>` : nothing}
       ${topology.monitoring.noPromote.includes(server.server) ? html`<span class="tag excluded">never promoted</span>` : nothing}
     </div>
@@ -103,7 +105,7 @@ function readiness(overview, row, { alias, monitoring, readiness, failover, cond
   const withoutRepetition = (blocker) => (conditions.some((each) => each.message.includes(blocker.message)) ? { name: blocker.name, message: "see above" } : blocker);
   return html`<section id="readiness" class="card">
     <div class="bar">
-      <h2>Automatic failover ${verdict(failover)}</h2>
+      <h2>Automatic failover <span class="soft">${failover ?? "off"}</span></h2>
       ${cooldownUntil ? button("Acknowledge…", row.denied, () => actions.acknowledge(alias), "small") : nothing}
       ${overview.pausedUntil ? button("Resume all…", overview.denied, () => actions.resume(null), "small") : nothing}
       ${hasOwnPause ? button("Resume…", row.denied, () => actions.resume(alias), "small") : button("Pause…", row.denied, () => actions.pause(alias), "small")}
@@ -119,7 +121,7 @@ function readiness(overview, row, { alias, monitoring, readiness, failover, cond
               ${would} promote <code>${readiness.candidate}</code>${readiness.reason ? ": " + readiness.reason : ""}. Worst-case data loss:
               ${readiness.worstCaseLossMillis ? duration(readiness.worstCaseLossMillis) : readiness.worstCaseLossMillis === 0 ? "none" : "unbounded"}.
             </p>
-            ${readiness.warnings.map((warning) => html`<p>${mark("warning")} ${warning}</p>`)}`
+            ${readiness.warnings.map((warning) => html`<p>${mark(null)} ${warning}</p>`)}`
         : html`${readiness.automatic ? nothing : html`<p>If it were on, it would be blocked by:</p>`}${blockers(readiness.blockers.map(withoutRepetition))}`}
   </section>`;
 }
@@ -163,27 +165,29 @@ function rebuild(alias, each, denied) {
   </section>`;
 }
 
-function conditions({ withdrawn, blank, severity, problems }) {
+function conditions({ withdrawn, blank, severity, problems }, overview) {
   const withdrawal = withdrawn ? html`<p>The master is withdrawn. The keys ${blank ? "are empty" : "still name it"} until a master is published.</p>` : nothing;
-  return problems.length ? html`<section id="condition" class="problems ${severity}" role="status">${problems.map(healthProblem)} ${withdrawal}</section>` : nothing;
+  return problems.length ? html`<section id="condition" class="problems ${severity}" role="status">${problems.map((each) => healthProblem(each, actions.nextStep(each, overview)))} ${withdrawal}</section>` : nothing;
+}
+
+const EVIDENCE = { confirmed: "confirmed by", read: "read from", "last-known": "last known value of", unknown: "no value known for" };
+
+function namedMasters({ named }) {
+  const card = (each) => html`<li class="card ${each.severity}" data-centre=${each.dataCentre} data-state=${each.state}>
+    <p><strong>${each.dataCentre}</strong> ${each.state === "old" ? "names an old master" : "names"}</p>
+    <p class="value">${namedMaster(each)}</p>
+    <p class="soft">${EVIDENCE[each.evidence]} ${[each.node, each.store].filter(Boolean).join("/")}${each.state === "old" && each.since ? html`, stale since ${time(each.since)}` : nothing}</p>
+  </li>`;
+  return html`<ul id="named" aria-label="The master in each data centre">${named.map(card)}</ul>`;
 }
 
 function keys(cluster, row) {
-  const store = (node, each) => html`<tr data-store="${node.node}/${each.name}">
-    <td>${node.node}</td>
-    <td>${each.name}</td>
-    <td>
-      ${verdict(each)} ${each.staleMaster ? html`<p>still names <code>${each.staleMaster}</code></p>` : nothing}
-      ${each.error ? html`<p class="soft">${each.error}</p>` : nothing}
-    </td>
-  </tr>`;
-  const stores = row.delivery.flatMap((node) => (node.stores.length ? node.stores : [{ ...node, name: "–", error: "the node does not respond" }]).map((each) => store(node, each)));
   const entries = cluster.entries.map((entry) => html`<tr><td><code>${entry.key}</code></td><td><code>${entry.value}</code></td></tr>`);
   return html`<div class="bar">
       <h2>Published keys</h2>
       ${button("Publish another master…", row.denied, () => actions.publish(row), "small")} ${button("Submit…", row.denied, () => actions.submit(row.alias), "small")}
     </div>
-    <div class="cards">${table("Keys", ["Key", "Value"], entries)} ${table("Stores", ["Node", "Store", "State"], stores)}</div>`;
+    ${table("Keys", ["Key", "Value"], entries)}`;
 }
 
 // All that is said about the servers comes from one response, the topology, so that no verdict contradicts another.
@@ -191,17 +195,20 @@ export function clusterView({ overview, cluster, topology: servers, history }) {
   const row = overview.clusters[0];
   const topology = servers && { ...servers, alias: row.alias };
   const canReparent = topology?.monitoring.kind === "mysql";
+  const { health } = topology ?? row;
+  const isAutomated = canReparent && ["autoFailover", "autoRebuild", "pausedUntil", "cooldownUntil"].some((setting) => topology.monitoring[setting]);
   const rebuilds = (areRunning) => topology.rebuilds.filter((each) => each.running === areRunning).map((each) => rebuild(row.alias, each, row.denied));
   return html`<div class="bar">
-      <h1>${row.alias} ${verdict((topology ?? row).health)}</h1>
+      <h1>${row.alias} <span class="soft">master <code>${row.master}</code></span> ${health.severity ? verdict(health) : nothing}</h1>
       ${canReparent ? html`<div class="bar">${button("Switchover…", row.denied, () => actions.reparent(topology, "switchover"))} ${button("Failover…", row.denied, () => actions.reparent(topology, "failover"))}</div>` : nothing}
     </div>
-    ${deniedNote(row.denied)} ${conditions(topology ?? cluster)}
+    ${deniedNote(row.denied)} ${namedMasters(row)} ${conditions(topology ?? cluster, overview)}
     ${topology
-      ? html`${operation(topology, row.denied)} ${rebuilds(true)} ${canReparent ? readiness(overview, row, topology) : nothing}
+      ? html`${operation(topology, row.denied)} ${rebuilds(true)} ${isAutomated ? readiness(overview, row, topology) : nothing}
           <h2>Replication</h2>
-          ${diagram(topology, row.denied)} ${probes(topology)} ${rebuilds(false)}`
-      : empty("Not monitored", html`Heliograph only publishes the master, <code>${row.master}</code>. To see replication here, name the replicas:`, command(`heliograph cluster add ${row.alias} ${row.master} --discover`))}
+          ${diagram(topology, row.denied)} ${probes(topology)} ${rebuilds(false)}
+          ${canReparent && !isAutomated ? html`<details><summary>Failover readiness</summary>${readiness(overview, row, topology)}</details>` : nothing}`
+      : nothing}
     ${keys(cluster, row)}
     <div class="bar">
       <h2>History</h2>

@@ -1,10 +1,11 @@
 // Chooses the view from the URL's fragment, loads its data, and reloads it after every event and every few seconds.
 
+import { forgetOutcomes, outcomes } from "./actions.js";
 import { clusterPath, listen, send, takeTokenFromLink, token } from "./api.js";
 import { clusterView, drawArrows, RECENT_CHANGES } from "./cluster.js";
 import { html, nothing, render } from "./lit-html.js";
 import { empty, mark, time } from "./parts.js";
-import { headline, HISTORY_LIMIT, historyView, nodesView, overviewView, signIn } from "./views.js";
+import { headline, HISTORY_LIMIT, historyView, MAX_ROWS, nodesView, overviewView, signIn } from "./views.js";
 
 const POLL_MS = 5000;
 const EVENT_DELAY_MS = 150; // events and keystrokes come in groups
@@ -33,7 +34,6 @@ const needsSignIn = () => problem?.status === 401 || problem?.status === 403;
 // Returns the title, the query of /v1/overview, a function that loads other data, and the view.
 function parseRoute() {
   const url = new URL(location.hash.slice(1).replace(/^\/*/, "/"), location.origin);
-  const search = url.searchParams.get("search") ?? "";
   const cluster = url.searchParams.get("cluster") ?? "";
   const alias = new URLSearchParams("alias=" + (/^\/clusters\/([^/&]+)$/.exec(url.pathname)?.[1] ?? "").replaceAll("+", "%2B")).get("alias");
   if (alias) {
@@ -41,7 +41,7 @@ function parseRoute() {
   }
   switch (url.pathname) {
     case "/":
-      return { title: "Overview", query: { search }, view: (all) => overviewView(all, search, onSearch) };
+      return overviewRoute(url.searchParams);
     case "/history":
       return { title: "History", load: async () => ({ history: await get("v1/history", { cluster, limit: HISTORY_LIMIT }) }), view: (all) => historyView(all, cluster) };
     case "/nodes":
@@ -49,6 +49,12 @@ function parseRoute() {
     default:
       return { title: "Not found", view: () => notFound("This page has no view " + url.pathname) };
   }
+}
+
+function overviewRoute(parameters) {
+  const query = { search: parameters.get("search") ?? "", problems: parameters.get("problems") === "true", offset: Number(parameters.get("offset")) || 0 };
+  const filter = { ...query, all: parameters.get("all") === "true" };
+  return { title: "Overview", filter, query: filter.all ? { ...query, limit: MAX_ROWS } : query, view: (loaded) => overviewView(loaded, filter, onFilter) };
 }
 
 async function loadCluster(alias) {
@@ -78,7 +84,7 @@ function content() {
     <p>${problem.message}. The page keeps trying; every other node serves it, too.</p>
   </section>`;
   if (!data) {
-    return html`${warning ?? nothing} ${problem && headerData ? headline(headerData.status) : nothing}
+    return html`${warning ?? nothing} ${problem && headerData ? headline(headerData.overview) : nothing}
       <h1 class="soft">${problem ? route.title : "Loading…"}</h1>`;
   }
   const { quorum, asOf } = data.overview;
@@ -98,7 +104,7 @@ function draw() {
         ${headerData ? html`<nav>${tab("#/", "Overview", worst.severity === "ok" ? nothing : mark(worst.severity))} ${tab("#/history", "History")} ${tab("#/nodes", "Nodes")}</nav>` : nothing}
         ${headerData && token.get() ? html`<p class="soft account">${headerData.overview.caller} <button type="button" class="small" @click=${() => useToken("")}>Sign out</button></p>` : nothing}
       </header>
-      <main tabindex="-1">${offeredToken ? tokenQuestion() : nothing}${content()}</main>
+      <main tabindex="-1">${offeredToken ? tokenQuestion() : nothing}${needsSignIn() ? nothing : outcomes()}${content()}</main>
       <footer class="soft">
         ${headerData ? html`<span id="live">${isLive ? "Live" : "Polling every " + POLL_MS / 1000 + " s"}, updated ${time(loadedAt)}</span> <span>Version ${node?.version}</span>` : nothing}
         <a href="docs/README.md">Documentation</a> <a href="v1/openapi.yaml">API</a>
@@ -185,8 +191,9 @@ function navigate() {
 }
 
 // Keeps the rows until the new ones arrive, so that the search field keeps the focus.
-function onSearch(text) {
-  history.replaceState(null, "", text ? "#/?" + new URLSearchParams({ search: text }) : "#/");
+function onFilter(change) {
+  const parameters = Object.entries({ ...route.filter, offset: 0, ...change }).filter(([, value]) => value);
+  history.replaceState(null, "", parameters.length ? "#/?" + new URLSearchParams(parameters) : "#/");
   route = parseRoute();
   startedAt = 0;
   refreshSoon();
@@ -194,6 +201,7 @@ function onSearch(text) {
 
 function useToken(value) {
   token.set(value);
+  forgetOutcomes();
   stream?.abort();
   [stream, isLive, headerData, problem, offeredToken] = [null, false, null, null, null];
   navigate();
@@ -218,6 +226,7 @@ addEventListener("hashchange", () => {
   }
 });
 addEventListener("changed", refresh);
+addEventListener("outcomes", draw);
 addEventListener("resize", drawArrows);
 setInterval(refresh, POLL_MS);
 openLink();

@@ -7,6 +7,7 @@ const MARKS = { ok: "●", warning: "▲", critical: "■" };
 
 const clusterUrl = (alias) => "#/clusters/" + encodeURIComponent(alias);
 export const clusterLink = (alias) => html`<a href=${clusterUrl(alias)}>${alias}</a>`;
+export const problemsLink = (text) => html`<a href="#/?problems=true">${text}</a>`;
 
 export const plural = (count, noun) => count.toLocaleString("en") + " " + noun + (count === 1 ? "" : "s");
 
@@ -37,6 +38,12 @@ export function verdict({ severity, state }) {
   return html`<span class="verdict ${severity ?? "neutral"}">${mark(severity)} ${state}</span>`;
 }
 
+// What one data centre names, from the field "named" of a row of /v1/overview.
+export function namedMaster({ state, master, severity }) {
+  const value = state === "none" ? "no master" : master ? html`<code>${master}</code>` : "unknown";
+  return severity ? html`<strong class=${severity}>${mark(severity)} ${value}</strong>` : html`${value}${state === "pending" ? " (changing)" : ""}`;
+}
+
 async function copy({ currentTarget: button }) {
   const code = button.previousElementSibling;
   getSelection().selectAllChildren(code);
@@ -46,12 +53,7 @@ async function copy({ currentTarget: button }) {
   setTimeout(() => (button.textContent = "Copy"), 2000);
 }
 
-// The page has its own view of what "cluster show" prints.
 export function command(text) {
-  const alias = /^heliograph cluster show (\S+)$/.exec(text)?.[1];
-  if (alias) {
-    return location.hash === clusterUrl(alias) ? nothing : html`<a href=${clusterUrl(alias)}>Show ${alias}</a>`;
-  }
   return text ? html`<span class="command"><code>${text}</code><button type="button" class="small" aria-live="polite" @click=${copy}>Copy</button></span>` : nothing;
 }
 
@@ -89,22 +91,27 @@ function lastResort(last) {
     : nothing;
 }
 
-function remedy(advice) {
-  return html`${advice.step ? html`<p class="step"><strong>Next step:</strong> ${advice.step}</p>` : nothing} ${command(advice.command)} ${lastResort(advice.lastResort)}`;
+function remedy(advice, control = nothing) {
+  return html`${advice.step ? html`<p class="step"><strong>Next step:</strong> ${advice.step}</p>` : nothing}
+    ${advice.command ? html`<div class="bar">${control} ${command(advice.command)}</div>` : nothing} ${lastResort(advice.lastResort)}`;
 }
 
-// The schema HealthProblem.
-export function healthProblem(problem) {
+// The schema HealthProblem. control: the button for its next step.
+export function healthProblem(problem, control = nothing) {
   const omitted = problem.consequenceCount - problem.consequences.length;
-  const consequence = (each) => html`<li data-condition=${each.name}><strong>${each.subject}:</strong> ${each.facts.join(" ")} ${lastResort(each.lastResort)}</li>`;
+  const isElsewhere = ({ cluster }) => cluster && location.hash !== clusterUrl(cluster);
+  const consequence = (each) => html`<li data-condition=${each.name}>
+    <strong>${isElsewhere(each) ? clusterLink(each.cluster) : each.subject}:</strong> ${each.facts.join(" ")} ${lastResort(each.lastResort)}
+  </li>`;
+  const more = "and " + omitted.toLocaleString("en") + " more";
   return html`<article class="banner ${problem.severity}" data-condition=${problem.name}>
-    <p class="title">${mark(problem.severity)} ${problem.title}</p>
+    <p class="title">${mark(problem.severity)} ${isElsewhere(problem) ? html`<a href=${clusterUrl(problem.cluster)}>${problem.title}</a>` : problem.title}</p>
     ${problem.facts.map((fact) => html`<p>${fact}</p>`)}
     <p><strong>Impact:</strong> ${problem.impact}</p>
-    ${remedy(problem.remedy)}
+    ${remedy(problem.remedy, control)}
     ${problem.consequenceCount
       ? html`<p><strong>Consequences:</strong></p>
-          <ul class="consequences">${problem.consequences.map(consequence)} ${omitted ? html`<li>and ${omitted.toLocaleString("en")} more</li>` : nothing}</ul>`
+          <ul class="consequences">${problem.consequences.map(consequence)} ${omitted ? html`<li>${problem.consequences.some(isElsewhere) ? problemsLink(more) : more}</li>` : nothing}</ul>`
       : nothing}
     <p class="soft"><code>${problem.name}</code> ${problem.since ? html`since ${time(problem.since)}` : nothing} ${runbook(problem.runbook)}</p>
   </article>`;
@@ -148,12 +155,13 @@ function deliverySteps({ delivered, unreachable }) {
   return [...steps, ...unreachable.map((node) => ({ type: "unknown", text: node + " does not respond" }))];
 }
 
-// An item of GET /v1/history.
-export function change(item) {
+// An item of GET /v1/history. Only the newest, at index 0, has its timeline unfolded.
+export function change(item, index) {
   const steps = item.timeline.length ? item.timeline : [{ time: item.time, type: "published", text: item.to }];
   return html`<li class="card change">
     <p><strong class="kind">${item.kind}</strong> ${clusterLink(item.cluster)}: <code>${item.from}</code> → <code>${item.to}</code></p>
     <p class="soft">${time(item.time)}${item.by ? " · by " + item.by : ""}${item.reason && item.reason !== item.kind ? " · " + item.reason : ""}</p>
-    ${outcome(item)} ${timeline([...steps, ...deliverySteps(item)])}
+    ${outcome(item)}
+    <details ?open=${index === 0}><summary>Timeline</summary>${timeline([...steps, ...deliverySteps(item)])}</details>
   </li>`;
 }

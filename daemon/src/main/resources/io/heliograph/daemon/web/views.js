@@ -2,11 +2,12 @@
 
 import * as actions from "./actions.js";
 import { html, nothing } from "./lit-html.js";
-import { button, change, clusterLink, command, deniedNote, duration, empty, healthProblem, mark, plural, table, time, verdict } from "./parts.js";
+import { button, change, clusterLink, command, deniedNote, duration, empty, healthProblem, mark, namedMaster, plural, problemsLink, table, time, verdict } from "./parts.js";
 
 const MAX_PAUSES = 3;
 const MAX_WAITING = 10;
 export const HISTORY_LIMIT = 50;
+export const MAX_ROWS = 1000; // the limit of /v1/overview
 
 export function signIn(problem, onToken) {
   const submit = (event) => {
@@ -24,34 +25,60 @@ export function signIn(problem, onToken) {
   </form>`;
 }
 
-export function headline({ headline: { severity, text }, problems, problemCount, pauses }) {
+export function headline(overview) {
+  const { headline: { severity, text }, problems, problemCount, pauses } = overview.status;
   const more = pauses.length > MAX_PAUSES ? [plural(pauses.length - MAX_PAUSES, "more pause")] : [];
   return html`<section id="headline" class="problems ${severity}" role="status">
-    ${problemCount ? problems.map(healthProblem) : html`<div class="banner ok"><p class="title">${mark(severity)} ${text}</p></div>`}
-    ${problemCount > problems.length ? html`<p>${plural(problemCount - problems.length, "more problem")}, none of them worse.</p>` : nothing}
+    ${problemCount ? problems.map((each) => healthProblem(each, actions.nextStep(each, overview))) : html`<div class="banner ok"><p class="title">${mark(severity)} ${text}</p></div>`}
+    ${problemCount > problems.length ? html`<p>${plural(problemCount - problems.length, "more problem")}, none of them worse. ${problemsLink("Show the clusters with problems")}</p>` : nothing}
     ${[...pauses.slice(0, MAX_PAUSES), ...more].map((pause) => html`<p class="soft">${pause}</p>`)}
   </section>`;
 }
 
-function clusterRow(cluster) {
+// A column is left out if no row has a value for it.
+const OPTIONAL_COLUMNS = [
+  { title: "Health", style: "health", value: ({ health }) => health.severity && verdict(health) },
+  { title: "Replicas", value: ({ replicas, replicating }) => ((replicating ?? replicas) === replicas ? replicas : `${replicating} of ${replicas} replicating`) },
+  { title: "Lag", value: ({ lagSeconds }) => (lagSeconds === null ? null : duration(lagSeconds * 1000)) },
+  { title: "Automatic failover", value: ({ failover }) => failover },
+  { title: "Last changed", value: ({ changedAt }) => changedAt && time(changedAt) },
+];
+
+const isUnconfirmed = ({ evidence }) => evidence === "last-known" || evidence === "unknown";
+
+function clusterRow(cluster, columns) {
+  const cell = (each) => html`<td data-centre=${each.dataCentre} data-state=${each.state} class=${isUnconfirmed(each) ? "unconfirmed" : nothing}>${namedMaster(each)}</td>`;
   return html`<tr data-cluster=${cluster.alias}>
     <th scope="row">${clusterLink(cluster.alias)}</th>
-    <td>${verdict(cluster.health)}</td>
-    <td data-label="Master"><code>${cluster.master}</code></td>
-    <td data-label="Replicas" class="number">${(cluster.replicating ?? cluster.replicas) === cluster.replicas ? (cluster.replicas ?? "–") : `${cluster.replicating} of ${cluster.replicas} replicating`}</td>
-    <td data-label="Lag" class="number">${cluster.lagSeconds === null ? "–" : duration(cluster.lagSeconds * 1000)}</td>
-    <td data-label="Failover">${verdict(cluster.failover)}</td>
-    ${cluster.delivery.map((node) => html`<td data-label=${node.node} data-node=${node.node}>${verdict(node)}</td>`)}
+    <td class="master"><code>${cluster.master}</code></td>
+    ${cluster.named.map(cell)} ${columns.map(({ style, value }) => html`<td class=${style ?? "number"}>${value(cluster)}</td>`)}
   </tr>`;
 }
 
-function clusterTable({ matching, clusters, nodes }) {
-  if (!matching) {
-    return empty("No cluster matches", "The search looks at aliases, and at the addresses of masters and monitored replicas.");
+function pager({ matching, clusters }, { all, offset }, onFilter) {
+  if (matching === clusters.length) {
+    return nothing;
   }
-  const columns = ["Cluster", "Health", "Master", "Replicas", "Lag", "Automatic failover", ...nodes.map((node) => "Keys in " + node.id)];
-  return html`${table("Clusters", columns, clusters.map(clusterRow))}
-  ${matching > clusters.length ? html`<p class="soft">${plural(matching - clusters.length, "more cluster")}. Problems come first; search to find the others.</p>` : nothing}`;
+  const end = offset + clusters.length;
+  const count = (number) => number.toLocaleString("en");
+  const show = (label, from) => button(label, null, () => onFilter({ all: true, offset: from }), "small");
+  return html`<div id="pager" class="bar">
+    ${clusters.length ? html`<p class="soft">Clusters ${count(offset + 1)} to ${count(end)} of ${count(matching)}. Problems come first.</p>` : nothing}
+    ${all ? nothing : show(matching > MAX_ROWS ? "Show " + count(MAX_ROWS) : "Show all", 0)}
+    ${all && offset ? show("Previous", Math.max(0, offset - MAX_ROWS)) : nothing} ${all && end < matching ? show("Next", end) : nothing}
+  </div>`;
+}
+
+function clusterTable(overview, filter, onFilter) {
+  const { matching, clusters } = overview;
+  if (!matching) {
+    return filter.search ? empty("No cluster matches", "The search looks at aliases, and at the addresses of masters and monitored replicas.") : empty("No cluster has a problem");
+  }
+  const columns = OPTIONAL_COLUMNS.filter(({ value }) => clusters.some((cluster) => value(cluster) !== null));
+  // a data centre that does not respond is marked once, and not in each row
+  const dataCentres = (clusters[0]?.named ?? []).map(({ dataCentre }, i) => dataCentre + (clusters.every(({ named }) => isUnconfirmed(named[i])) ? ", last known" : " names"));
+  const titles = ["Cluster", "Master", ...dataCentres, ...columns.map(({ title }) => title)];
+  return html`${pager(overview, filter, onFilter)} ${table("Clusters", titles, clusters.map((cluster) => clusterRow(cluster, columns)))}`;
 }
 
 function waitingClusters({ waiting, waitingCount }) {
@@ -66,21 +93,23 @@ function waitingClusters({ waiting, waitingCount }) {
   </section>`;
 }
 
-export function overviewView({ status, overview }, search, onSearch) {
+// filter: search, problems, all and offset, as in the URL. onFilter(change) replaces some of them.
+export function overviewView({ status, overview }, filter, onFilter) {
   const { total, matching, denied, pausedUntil } = overview;
-  if (!total && !overview.waitingCount && !search) {
-    return html`${status.headline.severity === "ok" ? nothing : headline(status)}
+  if (!total && !overview.waitingCount && !filter.search) {
+    return html`${status.headline.severity === "ok" ? nothing : headline(overview)}
       <h1>Clusters</h1>
       ${empty("No clusters yet", "Register the first one, with its master and replicas:", command("heliograph cluster add orders db1:3306 --server db2:3306 --server db3:3306"))}`;
   }
-  return html`${headline(status)}
+  return html`${headline(overview)}
     <div class="bar">
       <h1>Clusters <span id="count" class="soft">${matching === total ? "" : matching.toLocaleString("en") + " of "}${total.toLocaleString("en")}</span></h1>
-      <input id="search" type="search" aria-label="Search clusters" placeholder="Search aliases and servers" spellcheck="false" .value=${search} @input=${(event) => onSearch(event.target.value)} />
-      ${pausedUntil ? button("Resume all…", denied, () => actions.resume(null)) : button("Pause all…", denied, () => actions.pause(null))}
+      <input id="search" type="search" aria-label="Search clusters" placeholder="Search aliases and servers" spellcheck="false" .value=${filter.search} @input=${({ target }) => onFilter({ search: target.value })} />
+      <label class="check"><input name="problems" type="checkbox" .checked=${filter.problems} @change=${({ target }) => onFilter({ problems: target.checked })} /> Only problems</label>
+      ${pausedUntil ? button("Resume all…", denied, () => actions.resume(null)) : overview.monitored ? button("Pause all…", denied, () => actions.pause(null)) : nothing}
       ${button("Submit all…", denied, () => actions.submit(null))}
     </div>
-    ${deniedNote(denied)} ${matching || !overview.waitingCount ? clusterTable(overview) : nothing} ${waitingClusters(overview)}`;
+    ${deniedNote(denied)} ${matching || !overview.waitingCount ? clusterTable(overview, filter, onFilter) : nothing} ${waitingClusters(overview)}`;
 }
 
 export function historyView({ history }, alias) {
@@ -121,7 +150,7 @@ function nodeCard(node, { severity, stores } = { stores: {} }, denied) {
 }
 
 export function nodesView({ status, overview }) {
-  return html`${status.problemCount ? headline(status) : nothing}
+  return html`${status.problemCount ? headline(overview) : nothing}
     <h1>Nodes</h1>
     ${deniedNote(overview.denied)}
     <div class="cards">${status.nodes.map((node) => nodeCard(node, overview.nodes.find((each) => each.id === node.id), overview.denied))}</div>`;

@@ -38,7 +38,9 @@ class DashboardTest {
                 .filter(panel -> panel.path("title").asText().equals(title))
                 .findFirst()
                 .orElseThrow()
-                .at("/targets/0/expr").asText().replace("$cluster", "orders|manual");
+                .at("/targets/0/expr")
+                .asText()
+                .replace("$cluster", "orders|manual");
     }
 
     /** @param command {@code check} or {@code test} */

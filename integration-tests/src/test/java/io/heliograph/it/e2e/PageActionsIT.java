@@ -73,7 +73,8 @@ class PageActionsIT extends ReparentFixture {
     void when_an_operator_pauses_starts_maintenance_and_switches_over_then_each_takes_effect() throws Exception {
         enableAutoFailover();
         page.awaitText(server(1), "Master", "writable", "MariaDB", "GTID 0-1", "waits for 1 ACK");
-        page.awaitText(server(2), "Source " + address(1), "Lag 0 s", "sends ACKs", "Errant none");
+        page.awaitText(server(2), "Source " + address(1), "Lag 0 s", "sends ACKs");
+        assertThat(page.text(server(2))).doesNotContain("Errant");
         assertThat(page.count(".diagram path.receiving")).isEqualTo(2);
         group.awaitLeader()
                 .patch("/v1/clusters/orders", Map.of("prefer", List.of(address(2))))
@@ -92,7 +93,7 @@ class PageActionsIT extends ReparentFixture {
         page.complete("Pause", "network work", "Paused until");
         assertThat(topology().at("/monitoring/pausedUntil").isTextual()).isTrue();
         page.awaitText("#readiness", "blocked: paused");
-        page.press("Resume…");
+        page.press("//*[@id = 'condition']", "Resume…");
         page.awaitText("#plan", "would end", "ready, with the candidate " + address(2));
         page.complete("Resume", "done", "The pause has ended");
         assertThat(topology().at("/monitoring/pausedUntil").isNull()).isTrue();
@@ -118,8 +119,7 @@ class PageActionsIT extends ReparentFixture {
         awaitReady(2);
         try (WritingApplication application = application()) {
             application.awaitWrites(5);
-            page.press("Switchover…");
-            chooseCandidate(3);
+            page.press(third, "Promote…");
             page.awaitText("#plan", "The dry run passed: " + address(3));
             assertThat(master()).as("after the dry run").isEqualTo(1);
             page.confirm("Start switchover", "new hardware", address(3) + " is the master", "Writes stopped for");
@@ -173,6 +173,7 @@ class PageActionsIT extends ReparentFixture {
 
             page.awaitText("#operation", "Running failover: demoting", "blocked");
             page.awaitText(server(1), "unreachable");
+            page.awaitText(server(1) + " .verdict.critical", "dead-master");
             page.awaitText("#condition", "The master is withdrawn");
             page.inspect("cluster-failover");
             page.press("Abort…");
@@ -202,6 +203,34 @@ class PageActionsIT extends ReparentFixture {
         page.inspect("cluster-blocked");
     }
 
+    @Test
+    void when_a_failover_is_aborted_from_its_dialog_then_its_outcome_stays_on_the_page() throws Exception {
+        try (Connection second = connect(2);
+                Connection third = connect(3)) {
+            blockApplier(second);
+            blockApplier(third);
+            databases.run(1, "insert into notes values ()");
+            awaitBlockedApplier(2);
+            awaitBlockedApplier(3);
+            databases.server(1).stop();
+            page.awaitText("h1", "dead-master");
+            page.press("//*[@data-server = '" + address(2) + "']", "Promote…");
+            page.type("reason", "test");
+            page.press("//dialog", "Start failover");
+
+            page.press("//dialog", "Abort…");
+            page.awaitText("#outcomes", "Failover of orders", "Running");
+            page.complete("Abort", "too slow", "Aborted.");
+
+            page.press("Overview");
+            page.awaitText("#outcomes", "Failover of orders", "aborted");
+            page.awaitText("[data-cluster=orders]", "dead-master");
+            page.inspect("outcome");
+            page.press("Dismiss");
+            assertThat(page.count("#outcomes")).isZero();
+        }
+    }
+
     /** Another operator does this while the dialog is open. */
     private void abortAndAwaitNextFailover() {
         long aborted = node.post("/v1/clusters/orders/abort", Map.of())
@@ -214,6 +243,13 @@ class PageActionsIT extends ReparentFixture {
                 .until(() -> topology(node).at("/lastOperation/id").asLong() > aborted);
     }
 
+    private void awaitBlockedApplier(int replica) {
+        await().atMost(SOON).until(() -> !query(
+                        replica,
+                        "select count(*) from information_schema.processlist where state like 'Waiting for table%'")
+                .equals("0"));
+    }
+
     private static void blockApplier(Connection replica) throws SQLException {
         try (Statement statement = replica.createStatement()) {
             statement.execute("lock tables notes read");
@@ -224,14 +260,14 @@ class PageActionsIT extends ReparentFixture {
     void when_the_leader_changes_during_a_forced_failover_then_the_dialog_still_shows_the_outcome() throws Exception {
         databases.run(3, "insert into notes values (77)");
         page.awaitText(server(3), "errant-transactions", "Errant 0-3:");
+        page.press("//*[@id = 'condition']", "Rebuild…");
+        page.awaitText("dialog", "Rebuild " + address(3));
+        page.press("//dialog", "Cancel");
         databases.server(3).stop();
         try (Connection second = connect(2)) {
             blockApplier(second);
             databases.run(1, "insert into notes values ()");
-            await().atMost(SOON).until(() -> !query(
-                            2,
-                            "select count(*) from information_schema.processlist where state like 'Waiting for table%'")
-                    .equals("0"));
+            awaitBlockedApplier(2);
             databases.server(1).stop();
             page.awaitText("h1", "dead-master");
 

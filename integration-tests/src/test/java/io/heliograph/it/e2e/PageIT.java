@@ -99,7 +99,8 @@ class PageIT {
         browser.consoleMessages();
         browser.requests();
         browser.open(url());
-        page.awaitText("[data-cluster=orders]", "not monitored", "127.0.0.4", "current");
+        page.awaitText("[data-cluster=orders] [data-centre=dc3]", "127.0.0.4");
+        assertThat(page.text("main")).doesNotContain("Replicas", "Lag", "Automatic failover", "Pause all");
         page.awaitText("#live", "Live", " UTC");
         await().atMost(DataCentres.SOON).untilAsserted(() -> assertThat(page.text("#headline"))
                 .contains(group.node("dc1")
@@ -109,10 +110,10 @@ class PageIT {
                         .asText()));
 
         page.press("orders");
-        page.awaitText("main", "Not monitored", "mysql/master/orders/port");
+        page.awaitText("main", "dc1 names 127.0.0.4", "mysql/master/orders/port");
+        assertThat(page.text("main")).doesNotContainIgnoringCase("monitored", "Automatic failover");
         assertThat(browser.run("return location.hash").asText()).isEqualTo("#/clusters/orders");
-        page.press("Copy");
-        page.awaitText(".command", "Copied");
+
         page.press("Nodes");
         page.awaitText("[data-node=" + group.awaitLeader().id() + "]", "leader");
         page.awaitText("[data-node=dc1] [data-store=consul]", "up");
@@ -137,24 +138,33 @@ class PageIT {
     @Test
     void when_a_store_stops_and_restarts_then_every_view_updates_live() {
         open("");
-        page.awaitText("[data-cluster=carts] [data-node=dc1]", "current");
+        page.awaitText("[data-cluster=carts] [data-centre=dc1][data-state=current]", "127.0.0.41:3306");
         consul.stop();
         try {
             publish("carts", "127.0.0.42:3306", "");
             page.awaitText("#headline", "dc1/consul");
-            page.awaitText("tbody tr:first-child", "carts", "down");
+            page.awaitText("#headline .critical", "names an old master");
+            page.awaitText("#headline .consequences a", "carts");
+            page.awaitText("tbody tr:first-child", "carts", "old-master");
+            page.awaitText("[data-cluster=carts] [data-centre=dc1] .critical", "127.0.0.41:3306");
+            page.awaitText("thead", "dc1, last known", "dc2 names", "Last changed");
             page.inspect("overview-store-down");
+            browser.click("//input[@name = 'problems']");
+            page.awaitText("#count", "1 of 5");
             page.press("Nodes");
             page.awaitText("[data-node=dc1] [data-store=consul]", "down", "1 pending", "refused");
             page.inspect("nodes");
             page.press("History");
             page.awaitText(".change", "carts", "dc2 has the new master", "dc1 has not written it to consul");
             page.press("carts");
-            page.awaitText("[data-store='dc1/consul']", "down", "still names 127.0.0.41:3306");
+            page.awaitText("#named .critical", "dc1 names an old master", "127.0.0.41:3306", "last known");
+            page.awaitText("#condition .critical", "old-master");
+            page.inspect("cluster-old-master");
         } finally {
             consul.startWithoutWaiting();
         }
-        page.awaitText("[data-store='dc1/consul']", "current");
+        page.awaitText("#named", "dc1 names 127.0.0.42:3306");
+        await().atMost(DataCentres.SOON).until(() -> page.count("main .critical") == 0);
     }
 
     @Test
@@ -231,6 +241,8 @@ class PageIT {
             page.open(node, "");
             page.awaitText("main", "No clusters yet", "heliograph cluster add");
             page.inspect("overview-empty");
+            page.press("Copy");
+            page.awaitText(".command", "Copied");
 
             node.put("/v1/clusters/later/declaration", Map.of()).orThrow();
             page.awaitText("#waiting", "1 cluster without a first master", "heliograph publish later MASTER");
@@ -238,14 +250,21 @@ class PageIT {
             IntStream.range(0, 1_000).parallel().forEach(i -> node.put(
                             "/v1/clusters/many-" + i, Map.of("master", "127.0.0.50:" + (10_000 + i)))
                     .orThrow());
-            page.awaitText("main", "900 more clusters");
+            page.awaitText("#pager", "1 to 100 of 1,000");
             assertThat(page.count("tbody tr")).isEqualTo(100);
+            assertThat(page.text("thead")).isEqualTo("Cluster Master dc1 names");
             page.inspect("overview-1000");
+            page.press("Show all");
+            page.awaitText("tbody tr:nth-child(1000)", "many-999");
+            node.put("/v1/clusters/one-more", Map.of("master", "127.0.0.51:3306"))
+                    .orThrow();
+            page.press("Next");
+            page.awaitText("tbody tr:first-child", "one-more");
 
             browser.type("//input[@id = 'search']", "0.50:10777");
-            page.awaitText("#count", "1 of 1,000");
+            page.awaitText("#count", "1 of 1,001");
             page.awaitText("tbody", "many-777");
-            assertThat(browser.run("return location.hash").asText()).isEqualTo("#/?search=0.50%3A10777");
+            assertThat(browser.run("return location.hash").asText()).isEqualTo("#/?search=0.50%3A10777&all=true");
 
             node.kill9();
             page.awaitText("#problem", "This page is out of date");
@@ -256,11 +275,11 @@ class PageIT {
     void when_a_node_loses_its_quorum_and_restarts_then_the_page_says_why_it_knows_nothing_newer() {
         HeliographNode node = group.node("dc1");
         open("#/clusters/orders");
-        page.awaitText("[data-store='dc1/internal']", "current");
+        page.awaitText("#named [data-centre=dc2]", "confirmed");
         group.others(node).forEach(HeliographNode::kill9);
         try {
             page.awaitText("#no-quorum", "as of");
-            page.awaitText("[data-store='dc1/internal']", "unknown");
+            page.awaitText("#named [data-centre=dc2]", "last known");
 
             node.kill9();
             node.start();

@@ -4,7 +4,6 @@ import io.heliograph.command.KnownStore;
 import io.heliograph.command.Remedy;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
-import io.heliograph.daemon.condition.Condition.Severity;
 import io.heliograph.daemon.condition.Impact;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.delivery.UnconfirmedMaster;
@@ -74,16 +73,6 @@ public record NodeHealth(
     /** Whether the state of its stores is known. They report down until their node has caught up. */
     public boolean isInService() {
         return outage().isEmpty();
-    }
-
-    /** Includes the problems of its stores. */
-    public Severity severity() {
-        return Problem.worstOf(problems().stream());
-    }
-
-    /** The clusters that a store cannot publish do not count against it. */
-    public Severity severityOf(MemberStatus.Store store) {
-        return Problem.worstOf(conditionsOf(store).map(each -> problemOf(store, each)));
     }
 
     public List<Problem> problems() {

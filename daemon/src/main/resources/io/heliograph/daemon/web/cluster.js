@@ -174,9 +174,9 @@ const EVIDENCE = { confirmed: "confirmed by", read: "read from", "last-known": "
 
 function namedMasters({ named }) {
   const card = (each) => html`<li class="card ${each.severity}" data-centre=${each.dataCentre} data-state=${each.state}>
-    <p><strong>${each.dataCentre}</strong> ${each.state === "old" ? "names an old master" : "names"}</p>
+    <p><strong>${each.dataCentre}</strong> ${each.state === "old" ? "names an old master" : each.master || each.state === "none" ? "names" : nothing}</p>
     <p class="value">${namedMaster(each)}</p>
-    <p class="soft">${EVIDENCE[each.evidence]} ${[each.node, each.store].filter(Boolean).join("/")}${each.state === "old" && each.since ? html`, stale since ${time(each.since)}` : nothing}</p>
+    <p class="soft">${EVIDENCE[each.evidence]} ${each.node}/${each.store}${each.state === "old" && each.since ? html`, stale since ${time(each.since)}` : nothing}</p>
   </li>`;
   return html`<ul id="named" aria-label="The master in each data centre">${named.map(card)}</ul>`;
 }
@@ -185,6 +185,7 @@ function keys(cluster, row) {
   const entries = cluster.entries.map((entry) => html`<tr><td><code>${entry.key}</code></td><td><code>${entry.value}</code></td></tr>`);
   return html`<div class="bar">
       <h2>Published keys</h2>
+      ${cluster.problems.some((each) => each.name === "publish-rejected") ? button("Acknowledge…", row.denied, () => actions.acknowledge(row.alias), "small") : nothing}
       ${button("Publish another master…", row.denied, () => actions.publish(row), "small")} ${button("Submit…", row.denied, () => actions.submit(row.alias), "small")}
     </div>
     ${table("Keys", ["Key", "Value"], entries)}`;

@@ -7,7 +7,7 @@ const MARKS = { ok: "●", warning: "▲", critical: "■" };
 
 const clusterUrl = (alias) => "#/clusters/" + encodeURIComponent(alias);
 export const clusterLink = (alias) => html`<a href=${clusterUrl(alias)}>${alias}</a>`;
-export const problemsLink = (text) => html`<a href="#/?problems=true">${text}</a>`;
+export const problemsLink = html`<a href="#/?problems=true">All clusters with problems</a>`;
 
 export const plural = (count, noun) => count.toLocaleString("en") + " " + noun + (count === 1 ? "" : "s");
 
@@ -41,7 +41,7 @@ export function verdict({ severity, state }) {
 // What one data centre names, from the field "named" of a row of /v1/overview.
 export function namedMaster({ state, master, severity }) {
   const value = state === "none" ? "no master" : master ? html`<code>${master}</code>` : "unknown";
-  return severity ? html`<strong class=${severity}>${mark(severity)} ${value}</strong>` : html`${value}${state === "pending" ? " (changing)" : ""}`;
+  return severity ? html`<strong class=${severity}>${mark(severity)} ${value}</strong>` : html`${value}${state === "pending" ? " (pending)" : ""}`;
 }
 
 async function copy({ currentTarget: button }) {
@@ -99,19 +99,18 @@ function remedy(advice, control = nothing) {
 // The schema HealthProblem. control: the button for its next step.
 export function healthProblem(problem, control = nothing) {
   const omitted = problem.consequenceCount - problem.consequences.length;
-  const isElsewhere = ({ cluster }) => cluster && location.hash !== clusterUrl(cluster);
-  const consequence = (each) => html`<li data-condition=${each.name}>
-    <strong>${isElsewhere(each) ? clusterLink(each.cluster) : each.subject}:</strong> ${each.facts.join(" ")} ${lastResort(each.lastResort)}
-  </li>`;
-  const more = "and " + omitted.toLocaleString("en") + " more";
+  const consequence = (each) => html`<li data-condition=${each.name}><strong>${each.subject}:</strong> ${each.facts.join(" ")} ${lastResort(each.lastResort)}</li>`;
+  const isLinked = problem.cluster && location.hash !== clusterUrl(problem.cluster);
+  const affected = problem.affectedClusters.filter((alias) => alias !== problem.cluster);
   return html`<article class="banner ${problem.severity}" data-condition=${problem.name}>
-    <p class="title">${mark(problem.severity)} ${isElsewhere(problem) ? html`<a href=${clusterUrl(problem.cluster)}>${problem.title}</a>` : problem.title}</p>
-    ${problem.facts.map((fact) => html`<p>${fact}</p>`)}
+    <p class="title">${mark(problem.severity)} ${isLinked ? html`<a href=${clusterUrl(problem.cluster)}>${problem.title}</a>` : problem.title}</p>
+    <p>${problem.facts.join(" ")}</p>
+    ${affected.length ? html`<p class="affected"><strong>Clusters:</strong> ${affected.map((alias) => html`${clusterLink(alias)} · `)}${problemsLink}</p>` : nothing}
     <p><strong>Impact:</strong> ${problem.impact}</p>
     ${remedy(problem.remedy, control)}
     ${problem.consequenceCount
-      ? html`<p><strong>Consequences:</strong></p>
-          <ul class="consequences">${problem.consequences.map(consequence)} ${omitted ? html`<li>${problem.consequences.some(isElsewhere) ? problemsLink(more) : more}</li>` : nothing}</ul>`
+      ? html`<p><strong>Related:</strong></p>
+          <ul class="consequences">${problem.consequences.map(consequence)} ${omitted ? html`<li>and ${omitted.toLocaleString("en")} more</li>` : nothing}</ul>`
       : nothing}
     <p class="soft"><code>${problem.name}</code> ${problem.since ? html`since ${time(problem.since)}` : nothing} ${runbook(problem.runbook)}</p>
   </article>`;

@@ -30,7 +30,7 @@ export function headline(overview) {
   const more = pauses.length > MAX_PAUSES ? [plural(pauses.length - MAX_PAUSES, "more pause")] : [];
   return html`<section id="headline" class="problems ${severity}" role="status">
     ${problemCount ? problems.map((each) => healthProblem(each, actions.nextStep(each, overview))) : html`<div class="banner ok"><p class="title">${mark(severity)} ${text}</p></div>`}
-    ${problemCount > problems.length ? html`<p>${plural(problemCount - problems.length, "more problem")}, none of them worse. ${problemsLink("Show the clusters with problems")}</p>` : nothing}
+    ${problemCount > problems.length ? html`<p>${plural(problemCount - problems.length, "more problem")}, none of them worse. ${problemsLink}</p>` : nothing}
     ${[...pauses.slice(0, MAX_PAUSES), ...more].map((pause) => html`<p class="soft">${pause}</p>`)}
   </section>`;
 }

@@ -189,7 +189,7 @@ class PageActionsIT extends ReparentFixture {
             page.awaitText("#readiness", "blocked: cooldown");
             page.press("Acknowledge…");
             page.awaitText("#plan", "The cooldown would end");
-            page.complete("Acknowledge", "cause known", "The cooldown has ended");
+            page.complete("Acknowledge", "cause known", "Acknowledged.");
             page.awaitText("#operation", "Running failover: demoting");
         }
         // both replicas lagged, so that the preference does not decide

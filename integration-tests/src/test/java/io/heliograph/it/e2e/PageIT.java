@@ -144,7 +144,7 @@ class PageIT {
             publish("carts", "127.0.0.42:3306", "");
             page.awaitText("#headline", "dc1/consul");
             page.awaitText("#headline .critical", "names an old master");
-            page.awaitText("#headline .consequences a", "carts");
+            page.awaitText("#headline .affected a", "carts");
             page.awaitText("tbody tr:first-child", "carts", "old-master");
             page.awaitText("[data-cluster=carts] [data-centre=dc1] .critical", "127.0.0.41:3306");
             page.awaitText("thead", "dc1, last known", "dc2 names", "Last changed");
@@ -225,6 +225,22 @@ class PageIT {
     }
 
     @Test
+    void when_a_publish_is_rejected_for_its_generation_then_the_page_warns_until_it_is_acknowledged() {
+        String path = "/v1/clusters/users/master";
+        group.awaitLeader()
+                .put(path, Map.of("master", "127.0.0.52:3306", "generation", 2))
+                .orThrow();
+        group.awaitLeader().put(path, Map.of("master", "127.0.0.53:3306", "generation", 1));
+        open("#/clusters/users");
+        page.awaitText("#condition .warning", "publish-rejected");
+
+        page.press("Acknowledge…");
+        page.complete("Acknowledge", "a late hook", "Acknowledged.");
+
+        await().atMost(DataCentres.SOON).until(() -> page.count("#condition") == 0);
+    }
+
+    @Test
     void when_an_operator_transfers_leadership_then_the_new_leader_is_shown() {
         open("#/nodes");
         String next = group.awaitLeader().id().equals("dc2") ? "dc3" : "dc2";
@@ -279,7 +295,7 @@ class PageIT {
         group.others(node).forEach(HeliographNode::kill9);
         try {
             page.awaitText("#no-quorum", "as of");
-            page.awaitText("#named [data-centre=dc2]", "last known");
+            page.awaitText("#named [data-centre=dc2]", "unknown");
 
             node.kill9();
             node.start();

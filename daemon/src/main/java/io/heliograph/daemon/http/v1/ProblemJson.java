@@ -11,6 +11,7 @@ import io.heliograph.net.HostPort;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The schema {@code HealthProblem}. */
@@ -27,17 +28,13 @@ record ProblemJson(
         Remedy remedy,
         String runbook,
         List<Consequence> consequences,
-        int consequenceCount) {
+        int consequenceCount,
+        List<String> affectedClusters) {
 
     /** The loss of a data centre can have thousands. */
     private static final int MAX_CONSEQUENCES = 6;
 
-    record Consequence(
-            Condition name,
-            String subject,
-            @Nullable String cluster,
-            List<String> facts,
-            Remedy.@Nullable LastResort lastResort) {}
+    record Consequence(Condition name, String subject, List<String> facts, Remedy.@Nullable LastResort lastResort) {}
 
     static List<ProblemJson> listOf(ClusterReport cluster) {
         return cluster.problems().stream().map(ProblemJson::of).toList();
@@ -65,7 +62,12 @@ record ProblemJson(
                         .limit(MAX_CONSEQUENCES)
                         .map(each -> consequence(each, condition.remedy()))
                         .toList(),
-                shown.size());
+                shown.size(),
+                problem.consequences().stream()
+                        .flatMap(each -> Stream.ofNullable(clusterOf(each)))
+                        .distinct()
+                        .limit(MAX_CONSEQUENCES)
+                        .toList());
     }
 
     private static Consequence consequence(Problem problem, Remedy ofCause) {
@@ -74,7 +76,6 @@ record ProblemJson(
         return new Consequence(
                 condition.kind(),
                 problem.subject().toString(),
-                clusterOf(problem),
                 condition.sentences(),
                 Objects.equals(own, ofCause.lastResort()) ? null : own);
     }

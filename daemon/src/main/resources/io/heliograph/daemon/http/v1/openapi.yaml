@@ -1095,7 +1095,7 @@ components:
         name: { description: "The condition; see docs/runbooks/README.md.", type: string }
         severity: { $ref: "#/components/schemas/Severity" }
         subject: { description: "A cluster, a node, a store as NODE/STORE, or the group.", type: string }
-        cluster: &subjectCluster { description: The subject if it is a cluster; otherwise null., type: [string, "null"] }
+        cluster: { description: The subject if it is a cluster; otherwise null., type: [string, "null"] }
         title: { description: One sentence without a full stop., type: string }
         server: { description: "The server that it is about; null for the master, or the whole subject.", type: [string, "null"] }
         since: { description: Null unless the probes of a cluster have found it., type: [string, "null"], format: date-time }
@@ -1108,11 +1108,12 @@ components:
           type: array
           items:
             type: object
-            properties: { name: { type: string }, subject: { type: string }, cluster: *subjectCluster, facts: *facts, lastResort: { $ref: "#/components/schemas/LastResort" } }
-            required: [name, subject, cluster, facts, lastResort]
+            properties: { name: { type: string }, subject: { type: string }, facts: *facts, lastResort: { $ref: "#/components/schemas/LastResort" } }
+            required: [name, subject, facts, lastResort]
             additionalProperties: false
         consequenceCount: { type: integer }
-      required: [name, severity, subject, cluster, title, server, since, facts, impact, remedy, runbook, consequences, consequenceCount]
+        affectedClusters: { description: Up to six of the clusters that have a problem because of this one., type: array, items: { type: string } }
+      required: [name, severity, subject, cluster, title, server, since, facts, impact, remedy, runbook, consequences, consequenceCount, affectedClusters]
       additionalProperties: false
     Withdrawn: { type: boolean, description: "Whether the master is withdrawn, because it is dead or a failover has begun to replace it. The keys still name it, unless they are blank." }
     Blank: { type: boolean, description: "Whether the keys are empty, because of the setting topology.blank-after." }
@@ -1274,7 +1275,7 @@ components:
                     dataCentre: { type: string }
                     node: { type: string }
                     store: { type: string }
-                    state: { description: "pending: a change is on its way. none: the keys are empty, or cannot be published. unknown: the node does not respond, and has no external store.", enum: [current, none, pending, unknown, old] }
+                    state: { description: "pending: the store has not confirmed the master yet. none: the keys are empty, or cannot be published. unknown: the node does not respond, and has no external store.", enum: [current, none, pending, unknown, old] }
                     master: { description: "Null if it is unknown, or there is none.", type: [string, "null"] }
                     evidence: { description: "confirmed: the store has acknowledged this value. last-known: the store or its node does not respond.", enum: [confirmed, read, last-known, unknown] }
                     since: { description: Since when the store has lacked the master., type: [string, "null"], format: date-time }

@@ -70,14 +70,14 @@ class OverviewApiTest {
     }
 
     @Test
-    void when_a_node_does_not_respond_then_its_master_is_only_the_last_known_one() throws Exception {
+    void when_a_node_does_not_respond_then_its_master_is_not_shown_as_confirmed() throws Exception {
         try (Trio trio = new Trio().open()) {
             trio.setMaster("a", "db1:1");
             awaitNamed(trio.dc1, "", "a: db1:1 current, db1:1 current, db1:1 current");
             trio.dc3.log.becomeSilent();
 
             assertThat(rows(trio.dc1, "").findValuesAsText("evidence"))
-                    .containsExactly("confirmed", "confirmed", "last-known");
+                    .containsExactly("confirmed", "confirmed", "unknown");
         }
     }
 

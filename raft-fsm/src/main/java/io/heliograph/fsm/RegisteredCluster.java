@@ -208,7 +208,8 @@ public record RegisteredCluster(
                 next == null ? null : policyOrNull,
                 next == null ? null : reparentOrNull,
                 next == null ? restrictions.withoutPauses() : restrictions,
-                isWithdrawn, tenure);
+                isWithdrawn,
+                tenure);
     }
 
     public RegisteredCluster withPolicy(FailoverPolicy next) {

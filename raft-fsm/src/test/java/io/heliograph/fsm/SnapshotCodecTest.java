@@ -1,7 +1,5 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.KnownStore;
-import io.heliograph.kv.Revision;
 import static io.heliograph.fsm.Machine.aliased;
 import static io.heliograph.fsm.Machine.publish;
 import static io.heliograph.fsm.Machine.put;
@@ -12,15 +10,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.heliograph.command.AccessToken;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
-
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.KnownServer;
+import io.heliograph.command.KnownStore;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
+import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -57,7 +56,13 @@ class SnapshotCodecTest {
                 new AccessToken("hook", "write", List.of("orders"), "sha256$c2FsdA$aGFzaA", "alice", 9, 99)));
         m.done(new Command.RevokeToken("old", List.of("sha256$c2FsdA$b2xk"), List.of()));
         m.done(new Command.RecordNotified(7));
-        m.done(new Command.RecordStores("dc1", List.of(new KnownStore("dc1", "east", "consul", "consul", "dc2/consul").withConfirmed(new Revision(7), Map.of("orders", new KnownStore.Lapse(new Revision(5), HostPort.parse("db1:3306")))).asMissing())));
+        m.done(new Command.RecordStores(
+                "dc1",
+                List.of(new KnownStore("dc1", "east", "consul", "consul", "dc2/consul")
+                        .withConfirmed(
+                                new Revision(7),
+                                Map.of("orders", new KnownStore.Lapse(new Revision(5), HostPort.parse("db1:3306"))))
+                        .asMissing())));
         m.done(new Command.Pause("", null, 97, 9, ""));
         beginFailover(m);
         return m;

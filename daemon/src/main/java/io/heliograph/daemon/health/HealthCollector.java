@@ -251,7 +251,8 @@ public final class HealthCollector {
         long now = System.currentTimeMillis();
         List<String> lines = new ArrayList<>();
         if (state.pausedUntil() > now) {
-            lines.add(ReadinessText.paused(state.pause()) + "; see what its end would do with " + Commands.RESUME_ALL + " --dry-run");
+            lines.add(ReadinessText.paused(state.pause()) + "; see what its end would do with " + Commands.RESUME_ALL
+                    + " --dry-run");
         }
         for (RegisteredCluster cluster : state.clusters().monitored()) {
             cluster.restrictions().pauses().stream()

@@ -1,6 +1,5 @@
 package io.heliograph.it.e2e;
 
-import java.util.Collections;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
@@ -25,6 +24,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
@@ -83,9 +83,9 @@ class RebuildIT {
         HeliographNode leader = group.awaitLeader();
         ProcessHost repair = beginRebuild(1);
         awaitProgress(repair);
-// an unplanned election can have restarted an earlier copy
-int copies = Collections.frequency(rebuildOf(1).path("timeline").findValuesAsText("type"), "copying");
-leader.kill9();
+        // an unplanned election can have restarted an earlier copy
+        int copies = Collections.frequency(rebuildOf(1).path("timeline").findValuesAsText("type"), "copying");
+        leader.kill9();
         group.awaitLeaderAmong(group.others(leader));
         servers.run(master, "insert into notes values (100, 'during the copy')");
         awaitReadiness();

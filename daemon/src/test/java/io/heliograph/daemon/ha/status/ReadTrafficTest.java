@@ -59,7 +59,8 @@ class ReadTrafficTest {
                 null,
                 new FailoverRestrictions(
                         List.of(new FailoverRestrictions.Pause(DB2, MAINTENANCE_UNTIL, "", "")), 0, null),
-                false, Tenure.NONE);
+                false,
+                Tenure.NONE);
         return ReadTraffic.problem(cluster, server, Replicas.view(cluster, view), Set.of(), 5_000, millis);
     }
 

@@ -230,6 +230,7 @@ class AbortApiTest {
         node.state.machine().restore(node.state.machine().snapshotOfNextEpoch(7, 0, List.of()));
 
         assertThat(node.client.get("/v1/status").json().at("/pauses/0").asText())
-                .endsWith("paused since the group was restored; see what its end would do with heliograph resume --dry-run");
+                .endsWith(
+                        "paused since the group was restored; see what its end would do with heliograph resume --dry-run");
     }
 }

@@ -256,6 +256,7 @@ class OldMastersTest {
         Client.Reply reply = publishAndWait("wait=all&timeout=1s");
         assertThat(reply.status()).isEqualTo(202);
         assertThat(reply.json().at("/delivered/dc3/consul")).hasToString("false");
+assertThat(trio.dc1.client.get("/v1/history").json().at("/0/delivered/dc3/consul")).hasToString("null");
         expectProblems("CRITICAL dc3 old-master");
 
         assertThat(retire("mistyped")).isEqualTo(409);

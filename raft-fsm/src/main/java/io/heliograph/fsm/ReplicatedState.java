@@ -119,7 +119,7 @@ public final class ReplicatedState {
         recentFailovers = next;
     }
 
-    /** For a moment, it can include the stores of a node that is no longer a member. */
+    /** After a restore, it includes the stores of the nodes that have yet to rejoin. */
     public KnownStores stores() {
         return stores;
     }

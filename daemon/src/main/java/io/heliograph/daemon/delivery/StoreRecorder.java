@@ -68,8 +68,10 @@ public final class StoreRecorder {
     }
 
     /**
-     * Brings the log up to date, if necessary. The leader also forgets the stores of removed members. Blocks for a few
-     * seconds at most. The next call retries a failure.
+     * Brings the log up to date, if necessary. Blocks for a few seconds at most. The next call retries a failure.
+     *
+     * <p>The leader also forgets the stores of removed members. After a restore, it marks the stores of the nodes that
+     * have not rejoined as missing.
      */
     public void recordChanges() {
         if (!delivery.isOpen() || !log.status().hasQuorum()) {
@@ -82,11 +84,15 @@ public final class StoreRecorder {
             append(command);
         }
         if (log.status().isLeader()) {
-            seenMembers.stream()
-                    .filter(node ->
-                            log.member(node).isEmpty() && !known.of(node).isEmpty())
+            known.all().stream()
+                    .filter(store -> log.member(store.node()).isEmpty())
+                    .filter(store -> seenMembers.contains(store.node()) || !store.isMissing())
+                    .map(KnownStore::node)
                     .findFirst()
-                    .ifPresent(removed -> append(new Command.ForgetStores(removed, null)));
+                    .ifPresent(node -> append(
+                            seenMembers.contains(node)
+                                    ? new Command.ForgetStores(node, null)
+                                    : new Command.RecordStores(node, List.of())));
         }
     }
 

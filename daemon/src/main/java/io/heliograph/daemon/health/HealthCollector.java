@@ -231,7 +231,12 @@ public final class HealthCollector {
         return new NodeHealth(
                 status,
                 isOwn ? ownConditions() : response.conditions(),
-                stores.of(status.id()),
+                stores.all().stream()
+                        .filter(store -> store.node().equals(status.id())
+                                || (isOwn
+                                        && store.isMissing()
+                                        && node.log().member(store.node()).isEmpty()))
+                        .toList(),
                 response.backlogs(),
                 response.leaderSettings());
     }

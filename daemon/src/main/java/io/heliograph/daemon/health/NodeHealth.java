@@ -20,7 +20,8 @@ import java.util.stream.Stream;
  *
  * @param ownConditions what the node has found in its state, its files, its name resolution, its notifications and its
  *     probes
- * @param externalStores the configured stores, and the missing stores that the log remembers
+ * @param externalStores the configured stores, and the missing stores that the log remembers. The node that collects
+ *     the reports also lists the stores of nodes that are not members
  * @param leaderSettings the keys of the hooks and notifications that it has set; empty if it does not respond
  */
 public record NodeHealth(
@@ -85,13 +86,15 @@ public record NodeHealth(
                                 store.unpublished().stream().map(NodeHealth::unpublished))
                         .map(each -> problemOf(store, each)));
         Stream<Problem> missing =
-                externalStores.stream().filter(KnownStore::isMissing).map(NodeHealth::missing);
+                externalStores.stream().filter(KnownStore::isMissing).map(this::missing);
         return Stream.of(ofNode, ofStores, missing).flatMap(each -> each).toList();
     }
 
-    private static Problem missing(KnownStore store) {
-        Remedy remedy = Remedy.of(
-                        "Put the store back into the configuration of " + store.node() + ", and reload that node.")
+    private Problem missing(KnownStore store) {
+        String step = store.node().equals(id())
+                ? "Put the store back into the configuration of " + id() + ", and reload that node."
+                : "Add " + store.node() + " to the group again, with this store.";
+        Remedy remedy = Remedy.of(step)
                 .or(Remedy.ofLastResort(
                         "If nothing reads this store any more, retire it.",
                         "heliograph member retire-store " + store.node() + " " + store.name(),

@@ -412,6 +412,7 @@ export function pause(alias) {
     method: "PUT",
     path: pausePath(alias),
     hasDuration: true,
+    body: (reason) => ({ reason }),
     describe: (result) => done(html`Paused ${until((result.cluster?.monitoring ?? result).pausedUntil)}. Monitoring and publishing continue.`),
   });
 }

@@ -256,7 +256,8 @@ class OldMastersTest {
         Client.Reply reply = publishAndWait("wait=all&timeout=1s");
         assertThat(reply.status()).isEqualTo(202);
         assertThat(reply.json().at("/delivered/dc3/consul")).hasToString("false");
-assertThat(trio.dc1.client.get("/v1/history").json().at("/0/delivered/dc3/consul")).hasToString("null");
+        assertThat(trio.dc1.client.get("/v1/history").json().at("/0/delivered/dc3/consul"))
+                .hasToString("null");
         expectProblems("CRITICAL dc3 old-master");
 
         assertThat(retire("mistyped")).isEqualTo(409);
@@ -309,11 +310,15 @@ assertThat(trio.dc1.client.get("/v1/history").json().at("/0/delivered/dc3/consul
     }
 
     @Test
-    void when_a_node_has_yet_to_rejoin_a_restored_group_then_its_stores_are_kept() {
+    void when_a_node_has_yet_to_rejoin_a_restored_group_then_its_stores_are_missing() {
         trio.dc1.log.members(List.of(trio.dc1.log.member("dc1").orElseThrow()));
         trio.dc1.recorder.recordChanges();
 
-        assertThat(trio.dc1.state.machine().state().stores().of("dc3")).hasSize(1);
+        expectProblems("WARNING dc3/consul store-missing");
+        trio.setMaster("orders", "db2:3306");
+        expectProblems("CRITICAL dc3 old-master");
+        assertThat(retire("consul")).isEqualTo(200);
+        expectProblems();
     }
 
     @Test

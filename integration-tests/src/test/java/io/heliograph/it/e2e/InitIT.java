@@ -95,9 +95,9 @@ class InitIT {
                 "bootstrap", "--config", files().resolve("dc1/heliograph.yaml").toString())));
         List.of("dc1", "dc2", "dc3").forEach(this::start);
         awaitVoters(3);
-        done(command("cluster", "add", "shop", "127.0.0.1:3306", "--wait", "all"));
+        done(command("cluster", "add", "shop", "127.0.0.1:3306", "--wait", "all", "--timeout", "20s"));
 
-        done(command("cluster", "add", "users", "127.0.0.3:3306", "--wait", "all"));
+        done(command("cluster", "add", "users", "127.0.0.3:3306", "--wait", "all", "--timeout", "20s"));
 
         Map<String, Long> before = revisions();
         CliResult one = done(command("-c", "submit-masters-to-kv-stores", "-alias", "shop"));
@@ -121,7 +121,7 @@ class InitIT {
         start("dc4");
         awaitVoters(4);
 
-        done(command("publish", "shop", "127.0.0.2:3306", "--wait", "all"));
+        done(command("publish", "shop", "127.0.0.2:3306", "--wait", "all", "--timeout", "20s"));
         assertThat(servers).allSatisfy(server -> assertThat(server.output().lines())
                 // a busy machine can cause an election
                 .filteredOn(line -> !line.contains("Stepping down as leader"))

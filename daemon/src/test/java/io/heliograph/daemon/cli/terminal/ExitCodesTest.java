@@ -228,7 +228,7 @@ class ExitCodesTest {
         ProcessBuilder script = new ProcessBuilder("sh", "src/main/bin/heliograph", "status", option);
         script.environment().put("JAVA_HOME", directory.toString());
         Process process = script.start();
-        assertThat(process.getErrorStream().readAllBytes()).asString().contains("no Java found");
+        assertThat(process.getErrorStream().readAllBytes()).asString().contains("no usable Java found");
         assertThat(process.waitFor()).isEqualTo(exitCode);
     }
 }

@@ -218,7 +218,7 @@ class StaleDataCentreIT {
         soon(() -> assertThat(notifications).contains("dc3 ok none"));
         soon(() -> assertThat(alerts()).isEmpty());
         assertThat(heliograph("status")).contains("All is well");
-        assertThat(heliograph("cluster", "show", alias)).contains(alias).doesNotContain("CRITICAL");
+        assertThat(heliograph("cluster", "show", alias)).startsWith("master ").doesNotContain("CRITICAL");
         soon(() -> assertThat(page.text("body")).contains(alias).doesNotContain(TITLE));
     }
 

@@ -101,7 +101,10 @@ public final class HistoryApi {
                         Map<String, @Nullable String> byStore = new LinkedHashMap<>();
                         delivered.put(member.id(), byStore);
                         known.forEach((store, byRevision) -> byStore.put(store, byRevision.get(revision)));
-node.state().stores().of(member.id()).stream().filter(store -> store.isMissing() && change.revision().isNewerThan(store.held(change.alias()))).forEach(store -> byStore.put(store.name(), null));
+                        node.state().stores().of(member.id()).stream()
+                                .filter(store ->
+                                        store.isMissing() && change.revision().isNewerThan(store.held(change.alias())))
+                                .forEach(store -> byStore.put(store.name(), null));
                     },
                     () -> unreachable.add(member.id())));
             MeasuredLoss loss = change.loss();

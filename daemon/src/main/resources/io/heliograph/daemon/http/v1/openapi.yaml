@@ -1279,7 +1279,7 @@ components:
                     master: { description: "Null if it is unknown, or there is none.", type: [string, "null"] }
                     evidence: { description: "confirmed: the store has acknowledged this value. last-known: the store or its node does not respond.", enum: [confirmed, read, last-known, unknown] }
                     since: { description: Since when the store has lacked the master., type: [string, "null"], format: date-time }
-                    severity: { description: That of the problem old-master; null in any other state., enum: [warning, critical, null] }
+                    severity: { description: That of the problem old-master; null in any other state., enum: [ok, warning, critical, null] }
                   required: [dataCentre, node, store, state, master, evidence, since, severity]
                   additionalProperties: false
             required: [alias, master, denied, replicas, replicating, lagSeconds, health, failover, changedAt, named]

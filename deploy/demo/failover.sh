@@ -27,11 +27,12 @@ prepare() {
     mkdir "$work/db$i"
     cp "$here/demo/mariadb.cnf" "$work/db$i"
     # Relative paths, because mariadb-install-db fails on spaces, and the path of a socket is limited to about 100 bytes.
+    # Only the option file has an absolute path: INSTALL SONAME reads it again, from the data directory.
     cat >"$work/db$i/run" <<RUN
 export TMPDIR=.
 [ -d data ] || $(quoted "$install_db" --no-defaults --datadir=./data --auth-root-socket-user="$user" --skip-test-db \
       --skip-name-resolve --innodb-log-file-size=8M) || exit
-exec $(quoted "$mariadbd" --defaults-file=./mariadb.cnf --datadir=./data --socket=socket --user="$user" \
+exec $(quoted "$mariadbd") --defaults-file="\$PWD/mariadb.cnf" $(quoted --datadir=./data --socket=socket --user="$user" \
       --bind-address=127.0.0.1 --port="$port" --server-id="$i") "\$@"
 RUN
     quoted exec env -u MYSQL_PWD "$mariadb" --no-defaults --host=localhost --protocol=socket --socket=data/socket \

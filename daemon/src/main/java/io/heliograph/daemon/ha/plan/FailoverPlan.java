@@ -348,12 +348,13 @@ public final class FailoverPlan {
 
     /**
      * Why a reparent must not make the published master writable. It may have accepted writes between two probes, and
-     * then crashed and lost them. Without automatic failover, the log does not show its restart, so only a replica that
-     * has them is evidence.
+     * then crashed and lost them. Without automatic failover, the log does not show its restart, so the evidence is a
+     * replica that has those writes, or a restart that the probes have seen during a switchover.
      */
     public static Optional<Blocker> blockerOfPromoting(RegisteredCluster cluster, ClusterView view) {
         return blockerOfResuming(cluster, view)
                 .filter(blocker -> cluster.policy().isAutomatic()
+                        || Durability.hasRestartedDuringSwitchover(cluster, view)
                         || !cluster.master().address().equals(blocker.server()));
     }
 

@@ -8,11 +8,15 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.explain.TimelineText;
+import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.plan.Action;
+import io.heliograph.daemon.ha.plan.FailoverPlan;
+import io.heliograph.daemon.ha.topology.Durability;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The first phase of a switchover: demotes the master, and publishes the candidate once it has applied every
@@ -46,6 +50,7 @@ final class Switchover {
         return Action.firstOf(
                 this::rollBackIfFailed,
                 this::checkServers,
+                this::rollBackIfCommitsAreLost,
                 () -> attempt.hooks().preFailover(round, candidate),
                 this::demoteMaster,
                 this::awaitCatchUp,
@@ -82,6 +87,14 @@ final class Switchover {
         return round.at(master).writable()
                 ? Action.await(candidate, problem, abort())
                 : round.rollBack(candidate + " " + problem);
+    }
+
+    /** A master that has crashed returns read-only, so it looks demoted even if it has lost commits. */
+    private List<Action> rollBackIfCommitsAreLost() {
+        Optional<Blocker> loss = FailoverPlan.blockerOfPromoting(round.cluster(), round.view());
+        return loss.isPresent() && Durability.hasRestarted(round.cluster(), round.view())
+                ? round.rollBack(loss.get().message())
+                : List.of();
     }
 
     /**

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.topology;
 
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.MasterState.LostCommits;
+import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.GtidSet;
@@ -90,6 +91,19 @@ public final class Durability {
                 ? cluster.roles().of(master).runId()
                 : Replicas.known(cluster, master).map(KnownServer::runId).orElse("");
         return view.isReachable(master) && !view.get(master).server().runId().equals(lastRunId);
+    }
+
+    /** Whether the old master of a running switchover is still published, and the probes show that it has restarted. */
+    public static boolean hasRestartedDuringSwitchover(RegisteredCluster cluster, ClusterView view) {
+        Reparent running = cluster.reparentOrNull();
+        if (running == null
+                || running.isFailover()
+                || !running.from().equals(cluster.master().address())) {
+            return false;
+        }
+        ProbeResult master = view.get(running.from());
+        String lastWritable = master.history().written().runId();
+        return !lastWritable.isEmpty() && !lastWritable.equals(master.server().runId());
     }
 
     /**

@@ -7,6 +7,7 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.daemon.ha.model.Hook;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -231,6 +232,53 @@ class DurabilityScenarioTest extends Scenario {
                 60_000,
                 () -> db2.replicatesFrom(sim.master())
                         && sim.master().missingOn(db2).isEmpty());
+    }
+
+    /** The servers are back before the switchover takes its master for dead. */
+    private void losePowerDuringSwitchover(List<SimServer> servers) {
+        heliograph("switchover orders --candidate " + last.address());
+        sim.run(3_000);
+        servers.forEach(SimServer::powerOff);
+        servers.forEach(each -> each.restart(true));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_master_loses_commits_during_a_switchover_then_no_server_is_promoted(String version) {
+        startAfterFailover(Setup.semiSync(version, 4).hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SUCCEEDS));
+        sim.setup.hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SLOW);
+        survivors.forEach(each -> each.flushesCommits = false);
+        stopFlushing(db2);
+        sim.operator.pause(null, HOUR);
+
+        losePowerDuringSwitchover(survivors);
+        sim.nodes.forEach(SimNode::restart);
+
+        expectNoWrites();
+        assertThat(steps(Step.Type.ABORTED)).contains("may have lost acknowledged commits");
+        expectForcedFailoverWithUnknownLoss();
+    }
+
+    @Test
+    void when_a_master_without_automatic_failover_loses_commits_during_a_switchover_then_it_stays_read_only() {
+        start(Setup.asynchronous(MYSQL, 2).manual().hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SLOW));
+        db1.flushesCommits = false;
+        db2.flushesCommits = false;
+
+        losePowerDuringSwitchover(List.of(db1, db2));
+
+        expectNoWrites();
+        assertThat(steps(Step.Type.ABORTED)).contains("may have lost acknowledged commits");
+    }
+
+    @Test
+    void when_a_durable_master_crashes_during_a_switchover_then_the_switchover_completes() {
+        start(Setup.semiSync(MYSQL, 3).hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SLOW));
+
+        losePowerDuringSwitchover(List.of(db1));
+
+        expectMaster(last, 20_000);
+        assertThat(sim.safety.lostWrites()).isZero();
     }
 
     @Test

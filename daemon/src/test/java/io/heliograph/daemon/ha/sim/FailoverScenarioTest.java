@@ -829,6 +829,32 @@ class FailoverScenarioTest extends Scenario {
         assertThat(steps(Step.Type.DATA_LOSS)).contains("has restarted writable", "is unknown");
     }
 
+    @ParameterizedTest
+    @CsvSource({MARIADB + ", true", MYSQL + ", true", MARIADB + ", false", MYSQL + ", false"})
+    void when_a_restarted_master_reuses_exactly_the_lost_gtids_then_a_new_leader_still_knows_that_it_has_diverged(
+            String version, boolean isAutomatic) {
+        Setup setup = Setup.semiSync(version, 3);
+        restartWritableDuringFailover(isAutomatic ? setup : setup.manual(), 100);
+        sim.expect(
+                "the log has the loss",
+                3_000,
+                () -> sim.cluster().roles().master().lostCommits() != null);
+
+        sim.nodes.forEach(SimNode::restart);
+        while (!db1.status()
+                .executed()
+                .contains(last.status().retrieved().union(db2.status().retrieved()))) {
+            assertThat(db1.write()).isTrue();
+        }
+        db1.beginReadOnly();
+        sim.run(5_000);
+        sim.operator.pause(null, HOUR);
+        List.of(db2, last).forEach(replica -> replica.setApplierBlocked(false));
+
+        sim.expect("a replica is published", 20_000, () -> sim.master() != db1);
+        sim.expect("db1 has diverged", 15_000, () -> stateOf(db1).isDiverged());
+    }
+
     /** It was promoted by hand long ago, without resetting its replication. */
     @Test
     void when_the_old_master_returns_writable_with_a_stale_source_then_it_is_fenced() {

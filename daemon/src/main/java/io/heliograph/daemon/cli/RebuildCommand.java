@@ -108,7 +108,8 @@ final class RebuildCommand extends ClientCommand {
         JsonNode ended = follow(response.path("rebuild"));
         response.set("rebuild", ended);
         if (!ended.path("phase").asText().equals("completed")) {
-            throw new CliException(ExitCodes.REFUSED, failure(ended), response);
+            boolean isErased = ended.path("incomplete").asBoolean();
+            throw new CliException(isErased ? ExitCodes.PARTIAL : ExitCodes.REFUSED, failure(ended), response);
         }
         return print(response, "rebuild of " + server + " completed");
     }

@@ -92,6 +92,9 @@ public final class Recovery {
             int keys,
             int failovers) {}
 
+    /** The command line's exit code for a command that has failed halfway. */
+    private static final int PARTIAL_EXIT_CODE = 5;
+
     private final Configuration configuration;
     private final StateMachine machine;
 
@@ -103,7 +106,7 @@ public final class Recovery {
     /**
      * Restores from this node's own data directory. The server must be stopped.
      *
-     * @throws StartupException if it fails; nothing has changed then
+     * @throws StartupException if it fails; nothing has changed then, unless the message says so
      */
     public static Report fromSurvivor(Configuration configuration, Options options) throws StartupException {
         Recovery recovery = new Recovery(configuration);
@@ -114,7 +117,7 @@ public final class Recovery {
     /**
      * Restores from a saved snapshot. The node must be new, or never have been a member.
      *
-     * @throws StartupException if it fails; nothing has changed then
+     * @throws StartupException if it fails; nothing has changed then, unless the message says so
      */
     public static Report fromFile(Configuration configuration, Path file, Options options) throws StartupException {
         Recovery recovery = new Recovery(configuration);
@@ -167,10 +170,7 @@ public final class Recovery {
             if (Files.exists(created)) {
                 throw new StartupException(
                         FailStop.CORRUPTED_DATA,
-                        created + " is left from an earlier attempt; "
-                                + (!Files.exists(raft) && Files.exists(dataDir.resolve("raft.before-1"))
-                                        ? "it is complete: rename it to " + raft + " and start the server"
-                                        : "delete it and try again"));
+                        created + " is left from an earlier attempt; " + adviceFor(dataDir, raft));
             }
             List<String> others = options.allowSplit()
                     ? List.of()
@@ -197,8 +197,19 @@ public final class Recovery {
                                     .toList());
             // a full disk would leave half of raft.new behind
             DiskFailure.probe(dataDir, state.length + DiskFailure.START_BYTES);
-            OfflineRaftDirectory.bootstrap(created, id, List.of(id), number, found, state);
-            String before = replace(dataDir, raft, created);
+            String before;
+            try {
+                OfflineRaftDirectory.bootstrap(created, id, List.of(id), number, found, state);
+                before = replace(dataDir, raft, created);
+            } catch (IOException e) {
+                throw new StartupException(
+                        PARTIAL_EXIT_CODE,
+                        "the restore failed halfway: " + e + "; "
+                                + (Files.exists(created)
+                                        ? created + " was created; " + adviceFor(dataDir, raft)
+                                        : "no data was deleted, so check the disk and try again"),
+                        e);
+            }
             machine.restore(state);
             ReplicatedState now = machine.state();
             List<NewerMaster> newer =
@@ -236,6 +247,13 @@ public final class Recovery {
             stores.awaitDatacenters();
             return new NewerMasters(delivery, next::state, configuration.kv().masterPrefix()).survey();
         }
+    }
+
+    /** What to do with a {@code raft.new} that a failed restore has left. */
+    private static String adviceFor(Path dataDir, Path raft) {
+        return !Files.exists(raft) && Files.exists(dataDir.resolve("raft.before-1"))
+                ? "it is complete: rename it to " + raft + " and start the server"
+                : "delete it and try again";
     }
 
     private static String replace(Path dataDir, Path raft, Path created) throws IOException {

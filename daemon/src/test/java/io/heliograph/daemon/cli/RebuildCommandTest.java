@@ -69,12 +69,12 @@ class RebuildCommandTest {
     }
 
     @Test
-    void when_the_rebuild_fails_then_the_exit_code_is_1_and_the_repair_is_named() {
+    void when_the_rebuild_fails_after_erasing_then_the_exit_code_is_5_and_the_repair_is_named() {
         node.respondAt(ORDERS, cluster(true, 5, "failed"));
 
         Run run = follow();
 
-        assertThat(run.exitCode()).isEqualTo(1);
+        assertThat(run.exitCode()).isEqualTo(5);
         assertThat(run.err())
                 .contains("1 MiB of 4 MiB, 25 %", "heliograph rebuild orders db1:3306")
                 .doesNotContain("an earlier attempt");

@@ -7,6 +7,7 @@ import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
+import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.fakes.StateMachineFixture;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
@@ -20,6 +21,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -35,6 +37,32 @@ class RestoreCommandTest {
     void when_a_cluster_has_automatic_failover_then_the_restore_says_that_it_is_paused(boolean isAutomatic)
             throws IOException {
         Path snapshot = save(isAutomatic ? FailoverPolicy.asynchronous(5000, List.of()) : FailoverPolicy.NONE);
+
+        Run run = restore(snapshot);
+
+        assertThat(run.out())
+                .as(run.err())
+                .contains("epoch 2", "restored 1 clusters")
+                .doesNotContain("9999-");
+        assertThat(run.out().contains("then run heliograph resume")).isEqualTo(isAutomatic);
+    }
+
+    @Test
+    void when_the_new_log_cannot_replace_the_old_one_then_the_restore_says_what_it_has_left() throws IOException {
+        Path snapshot = save(FailoverPolicy.NONE);
+        Path data = directory.resolve("data");
+        restore(snapshot);
+        // a dangling link makes the name look unused, and the renaming fail
+        Files.createSymbolicLink(data.resolve("raft.before-1"), data.resolve("missing"));
+
+        Run run = Run.of(
+                "snapshot", "restore", "--config=" + directory.resolve("h.yaml"), "--survivor", "--abandon-group=test");
+
+        assertThat(run.exitCode()).as(run.err()).isEqualTo(ExitCodes.PARTIAL);
+        assertThat(run.err()).contains("raft.new was created", "delete it and try again");
+    }
+
+    private Run restore(Path snapshot) throws IOException {
         String text =
                 """
                 group: test
@@ -47,7 +75,7 @@ class RestoreCommandTest {
                         .formatted(FreePorts.next());
         Path configuration = Files.writeString(directory.resolve("h.yaml"), text);
 
-        Run run = Run.of(
+        return Run.of(
                 "snapshot",
                 "restore",
                 "--config",
@@ -55,12 +83,6 @@ class RestoreCommandTest {
                 "--snapshot=" + snapshot,
                 "--abandon-group",
                 "test");
-
-        assertThat(run.out())
-                .as(run.err())
-                .contains("epoch 2", "restored 1 clusters")
-                .doesNotContain("9999-");
-        assertThat(run.out().contains("then run heliograph resume")).isEqualTo(isAutomatic);
     }
 
     private Path save(FailoverPolicy policy) throws IOException {

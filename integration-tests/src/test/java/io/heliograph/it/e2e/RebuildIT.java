@@ -479,7 +479,7 @@ class RebuildIT {
 
         heliograph(0, "abort orders " + address(1));
 
-        assertThat(command.awaitExit()).isEqualTo(1);
+        assertThat(command.awaitExit()).isEqualTo(5);
         eventually("the condition", () -> assertThat(conditions()).contains("rebuild-stalled"));
         assertThat(heliograph(1, "rejoin orders " + address(1))).contains("incomplete");
         assertThat(heliograph(1, "publish orders " + address(1) + " --force")).contains("incomplete");

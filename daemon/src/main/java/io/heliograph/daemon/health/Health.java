@@ -58,7 +58,7 @@ public record Health(List<NodeHealth> nodes, List<ClusterReport> clusters, List<
         return "All is well: " + (nodes.size() == 1 ? "1 data centre has " : nodes.size() + " data centres agree on ")
                 + clusters.size() + (clusters.size() == 1 ? " master" : " masters")
                 + (ready > 0 ? "; " + ready + " ready for automatic failover" : "")
-                + (unmonitored > 0 ? "; " + unmonitored + " not monitored" : "");
+                + (unmonitored > 0 && unmonitored < clusters.size() ? "; " + unmonitored + " not monitored" : "");
     }
 
     /**

@@ -87,7 +87,7 @@ class V1ApiTest {
         register();
         assertThat(headline()).isEqualTo("dc1 is out of service");
         node.delivery.open();
-        await().atMost(SOON).until(() -> headline().equals("All is well: 1 data centre has 1 master; 1 not monitored"));
+        await().atMost(SOON).until(() -> headline().equals("All is well: 1 data centre has 1 master"));
         node.caughtUp = false;
         assertThat(headline()).as("its state can be old").contains("0 masters");
     }

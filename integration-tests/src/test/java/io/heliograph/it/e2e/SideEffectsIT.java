@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.daemon.db.Flavor;
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.client.DatabaseLogin;
@@ -43,6 +44,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -242,6 +244,49 @@ class SideEffectsIT {
                     .as("with a lifetime of its own")
                     .isTrue();
         }
+    }
+
+    /** Takes the lock of the login tests on server 1, as another node does. */
+    private Connection beginOtherLoginTest() throws SQLException {
+        Connection node = DriverManager.getConnection(
+                "jdbc:mariadb://" + servers.address(1) + "/?allowPublicKeyRetrieval=true",
+                MariaDbReplicas.ADMIN,
+                MariaDbReplicas.PASSWORD);
+        clients.add(node);
+        assertThat(number(node, "select get_lock('heliograph rehearsal', 0)")).isOne();
+        return node;
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void when_a_switchover_overtakes_the_login_tests_then_none_opens_a_channel_on_the_old_master(Product product)
+            throws Exception {
+        start(product, 2);
+        ReplicationLogin login = new ReplicationLogin(RelayedServers.REPLICATION_USER, MariaDbReplicas.PASSWORD);
+        try (AdminConnections admin = new AdminConnections(probe, alias -> login)) {
+            Connection running = beginOtherLoginTest();
+            CompletableFuture<Outcome<String>> waiting =
+                    CompletableFuture.supplyAsync(() -> admin.testReplicationLogin("orders", address(1), address(2)));
+            await().atMost(SOON)
+                    .until(() -> number(
+                                    running,
+                                    "select count(*) from information_schema.processlist where state = 'User lock'")
+                            == 1);
+
+            execute(admin, 1, new Operation.Demote());
+            execute(admin, 2, new Operation.Promote(0, 0));
+            execute(admin, 1, new Operation.Repoint(address(2), GtidSet.NONE, Operation.Acks.ON, true, true));
+
+            assertThat(waiting.get().message()).contains("is no longer the master");
+            assertThat(running.isValid(3)).isFalse();
+        }
+    }
+
+    private void execute(AdminConnections admin, int server, Operation<?> operation) {
+        assertThat(admin.readLocked("orders", address(server)).message()).isEmpty();
+        assertThat(admin.execute("orders", address(server), operation, () -> true)
+                        .message())
+                .isEmpty();
     }
 
     @ParameterizedTest

@@ -252,6 +252,9 @@ public final class MySqlAdmin implements AutoCloseable {
             return;
         }
         boolean wasMaster = now.sources().isEmpty();
+        if (wasMaster) {
+            admin.session().post(TestChannel.cancellation());
+        }
         TestChannel.removal(admin.flavor()).forEach(admin.session()::post);
         boolean hasClients = wasMaster && !fencing.disconnectClients(TIMEOUT);
         if (!wasMaster) {

@@ -49,8 +49,13 @@ final class TestChannel {
         if (!admin.flavor().canRemoveChannel()) {
             return new ReplicationTest(ReplicationTest.Result.SKIPPED, "");
         }
+        boolean wasWritable = admin.last().isWritable();
         awaitTurn();
         try {
+            // On a MariaDB replica that sends ACKs, the end of a second channel breaks the first one.
+            if (wasWritable && !admin.status().isWritable()) {
+                throw new ServerError(admin.address() + " is no longer the master");
+            }
             drop();
             SourceTls tls = SourceOptions.orDefault(replicaTls, admin);
             Map<String, String> status = connect(source, login, tls);
@@ -142,6 +147,11 @@ final class TestChannel {
     /** Access denied is final, but a network error can be transient. */
     private static boolean isDenied(Map<String, String> status) {
         return "1045".equals(status.get("Last_IO_Errno"));
+    }
+
+    /** Ends the test that any node is running on the server. The statement fails if there is none. */
+    static String cancellation() {
+        return "kill is_used_lock('" + LOCK + "')";
     }
 
     /**

@@ -7,6 +7,7 @@ import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.CopyFacts.LastClone;
 import io.heliograph.daemon.db.CopyResult;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Inspection;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
@@ -273,7 +274,7 @@ abstract class CloneContract {
             toDonor.heal();
             Set<LastClone.State> seen = new HashSet<>();
             soon().pollInterval(Duration.ofMillis(10)).until(() -> {
-                leader.copyFacts(ALIAS, address(recipient))
+                leader.inspect(ALIAS, address(recipient), new Inspection.ReadCopyFacts())
                         .result()
                         .ifPresent(facts -> seen.add(facts.lastClone().state()));
                 return !recipient.isAlive();
@@ -341,7 +342,7 @@ abstract class CloneContract {
     }
 
     private CopyFacts facts(MySqlServer server) {
-        return value(leader.copyFacts(ALIAS, address(server)));
+        return value(leader.inspect(ALIAS, address(server), new Inspection.ReadCopyFacts()));
     }
 
     /** Needs no schema. Returns the first value of the last statement. */

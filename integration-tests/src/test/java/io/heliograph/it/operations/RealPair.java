@@ -3,6 +3,7 @@ package io.heliograph.it.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.heliograph.daemon.db.Inspection;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
@@ -152,7 +153,9 @@ final class RealPair implements ServerPair {
     List<String> privilegedUsers() throws SQLException {
         try (Connection idle = DriverManager.getConnection(
                 server(1).jdbcUrl(), MariaDbReplicas.APPLICATION, MariaDbReplicas.PASSWORD)) {
-            return leader.privilegedUsers(address(1)).result().orElseThrow();
+            return leader.inspect(ALIAS, address(1), new Inspection.ReadPrivilegedUsers())
+                    .result()
+                    .orElseThrow();
         }
     }
 
@@ -164,7 +167,7 @@ final class RealPair implements ServerPair {
     }
 
     Outcome<Integer> disconnectWriters() {
-        return leader.disconnectWriters(address(1));
+        return leader.inspect(ALIAS, address(1), new Inspection.DisconnectWriters());
     }
 
     String either(String mariaDb, String mySql) {
@@ -319,7 +322,7 @@ final class RealPair implements ServerPair {
 
     @Override
     public Set<String> disabledEvents(int server) {
-        return valueOf(leader.disabledEvents(address(server)));
+        return valueOf(leader.inspect(ALIAS, address(server), new Inspection.ReadDisabledEvents()));
     }
 
     @Override
@@ -404,7 +407,7 @@ final class RealPair implements ServerPair {
     }
 
     MissingPrivileges missingPrivileges(int server) {
-        return valueOf(otherLeader.missingPrivileges(address(server)));
+        return valueOf(otherLeader.inspect(ALIAS, address(server), new Inspection.ReadMissingPrivileges()));
     }
 
     /**

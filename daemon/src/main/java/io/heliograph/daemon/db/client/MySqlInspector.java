@@ -6,8 +6,8 @@ import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.Filters;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Inspection;
 import io.heliograph.daemon.db.MissingPrivileges;
-import io.heliograph.daemon.db.Schemas;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.SourceTls;
 import io.heliograph.daemon.db.Tables;
@@ -81,6 +81,47 @@ public final class MySqlInspector implements AutoCloseable {
         this.replication = replication;
     }
 
+    /**
+     * Needs no earlier {@link #status}.
+     *
+     * @throws ServerError if the server rejects a statement
+     * @throws IOException if it does not respond in time
+     */
+    @SuppressWarnings("unchecked") // each branch returns the type that its inspection declares
+    public synchronized <T> T inspect(Inspection<T> inspection) throws ServerError, IOException {
+        return (T) dispatch(inspection);
+    }
+
+    private Object dispatch(Inspection<?> inspection) throws ServerError, IOException {
+        if (inspection instanceof Inspection.ReadDisabledEvents) {
+            return events("DISABLED");
+        } else if (inspection instanceof Inspection.ReadEnabledEvents) {
+            return events("ENABLED");
+        } else if (inspection instanceof Inspection.ReadSchemas) {
+            return CatalogQueries.schemas(admin);
+        } else if (inspection instanceof Inspection.ReadCopyFacts) {
+            return copyFacts();
+        } else if (inspection instanceof Inspection.ReadMissingPrivileges) {
+            statusWithBinlogFilters();
+            return missingPrivileges(false);
+        }
+        admin.status(); // the other inspections depend on the flavor
+        if (inspection instanceof Inspection.ReadTables) {
+            return CatalogQueries.tables(admin, CatalogQueries.FULL_SCAN);
+        } else if (inspection instanceof Inspection.ReadPurged) {
+            return purged();
+        } else if (inspection instanceof Inspection.DisconnectWriters) {
+            return disconnectWriters();
+        } else if (inspection instanceof Inspection.ReadPrivilegedUsers) {
+            return privilegedClients(Duration.ofMillis(50)).stream()
+                    .map(Client::user)
+                    .distinct()
+                    .sorted()
+                    .toList();
+        }
+        throw new IllegalArgumentException("unknown inspection " + inspection);
+    }
+
     /** Queries the server's status, after connecting if necessary. */
     public synchronized ServerStatus status() throws ServerError, IOException {
         return admin.status();
@@ -137,16 +178,6 @@ public final class MySqlInspector implements AutoCloseable {
         return CopyQueries.read(admin, replication.get());
     }
 
-    /** Needs no earlier {@link #status}. */
-    public synchronized Schemas schemas() throws ServerError, IOException {
-        return CatalogQueries.schemas(admin);
-    }
-
-    /** Can take ten seconds on a server with very many tables. */
-    public synchronized Tables tables() throws ServerError, IOException {
-        return CatalogQueries.tables(admin, CatalogQueries.FULL_SCAN);
-    }
-
     /**
      * By host, whether each account of a user may clone from this MySQL server; empty if it has none, or if this node's
      * user may not see them.
@@ -155,25 +186,14 @@ public final class MySqlInspector implements AutoCloseable {
         return CopyQueries.donorAccounts(admin, user);
     }
 
+    /** See {@link Inspection.ReadPurged}. */
+    public synchronized GtidSet purged() throws ServerError, IOException {
+        return PurgedTransactions.read(admin);
+    }
+
     /** Whether an event is scheduled. */
     public synchronized boolean runsEvents() throws ServerError, IOException {
         return Privileges.runsEvents(admin.session());
-    }
-
-    /**
-     * The events that the operator has disabled, as {@code schema.name}. Only a master knows them: a replica disables
-     * every event.
-     */
-    public synchronized Set<String> disabledEvents() throws ServerError, IOException {
-        return events("DISABLED");
-    }
-
-    /**
-     * The events that the scheduler runs if it is on, as {@code schema.name}; empty without the {@code EVENT}
-     * privilege.
-     */
-    public synchronized Set<String> enabledEvents() throws ServerError, IOException {
-        return events("ENABLED");
     }
 
     private Set<String> events(String status) throws ServerError, IOException {
@@ -183,14 +203,6 @@ public final class MySqlInspector implements AutoCloseable {
                 .stream()
                 .map(row -> row.getOrDefault("name", ""))
                 .collect(Collectors.toSet());
-    }
-
-    /**
-     * The transactions that it has executed, but no longer has in its binary log. On MariaDB, this can time out while
-     * commits hang.
-     */
-    public synchronized GtidSet purged() throws ServerError, IOException {
-        return PurgedTransactions.read(admin);
     }
 
     /**
@@ -336,8 +348,7 @@ public final class MySqlInspector implements AutoCloseable {
      * @return the number of connections; at most 1,000
      * @throws ServerError if this node's user lacks {@link Flavor#accountsPrivileges}
      */
-    public synchronized int disconnectWriters() throws ServerError, IOException {
-        admin.status();
+    private int disconnectWriters() throws ServerError, IOException {
         String query = writersQuery(admin.flavor(), 1_000);
         List<String> clients = new ArrayList<>(ServerSession.ids(admin.run(query)));
         if (!clients.isEmpty()) {

@@ -4,15 +4,11 @@ import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
-import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.CopyResult;
-import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.MissingPrivileges;
+import io.heliograph.daemon.db.Inspection;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
-import io.heliograph.daemon.db.Schemas;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.db.Tables;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.RebuildJob;
 import io.heliograph.daemon.ha.model.Report;
@@ -52,26 +48,8 @@ public sealed interface Call<R> {
      */
     record Execute<T>(String alias, HostPort server, Operation<T> operation, Guard guard) implements Call<Outcome<T>> {}
 
-    /** Lists the scheduled events that the operator has disabled on a master, as {@code schema.name}. Takes no lock. */
-    record ReadDisabledEvents(HostPort server) implements Call<Outcome<Set<String>>> {}
-
-    /** Lists the enabled scheduled events of a replica, as {@code schema.name}. Takes no lock. */
-    record ReadEnabledEvents(HostPort server) implements Call<Outcome<Set<String>>> {}
-
-    /** Lists the privileges that this node's user lacks, as a switchover's preflight check does. Takes no lock. */
-    record ReadMissingPrivileges(HostPort server) implements Call<Outcome<MissingPrivileges>> {}
-
-    /** Lists the connected users that can write despite {@code read_only}. Takes no lock. */
-    record ReadPrivilegedUsers(HostPort server) implements Call<Outcome<List<String>>> {}
-
-    /**
-     * Disconnects the remote clients whose users may write, unless the server is writable; returns their number. Takes
-     * no lock.
-     */
-    record DisconnectWriters(HostPort server) implements Call<Outcome<Integer>> {}
-
-    /** Reads the transactions that a server has executed, but no longer has in its binary log. Takes no lock. */
-    record ReadPurged(HostPort server) implements Call<Outcome<GtidSet>> {}
+    /** Runs an inspection on a connection of its own. */
+    record Inspect<T>(String alias, HostPort server, Inspection<T> inspection) implements Call<Outcome<T>> {}
 
     /**
      * Tests whether a replica, once promoted, would accept this node's replication login. Returns why it would not, in
@@ -112,15 +90,6 @@ public sealed interface Call<R> {
             HostPort oldMaster,
             @Nullable HostPort newMaster)
             implements Call<String> {}
-
-    /** Lists the schemas of a server. Takes no lock. */
-    record ReadSchemas(HostPort server) implements Call<Outcome<Schemas>> {}
-
-    /** Lists the tables outside InnoDB. Later statuses of the server include the result. Takes no lock. */
-    record ReadTables(HostPort server) implements Call<Outcome<Tables>> {}
-
-    /** Inspects the recipient or a donor of a rebuild. Takes no lock. */
-    record ReadCopyFacts(String alias, HostPort server) implements Call<Outcome<CopyFacts>> {}
 
     /** Runs the {@code pre-rebuild} hook, without a timeout. */
     record SaveErrant(RebuildJob job) implements Call<SaveResult> {}

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.control;
 
+import io.heliograph.daemon.db.Inspection;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -161,7 +162,7 @@ final class Inspections {
                         || !status.runId().equals(checkedRuns.get(server)))) {
             checkedRuns.put(server, status.runId());
             nextPrivilegeCheck.put(server, context.moment().plus(timeFor(PROBES_PER_PRIVILEGES_CHECK)));
-            context.call(new Call.ReadMissingPrivileges(server), result -> {
+            context.call(new Call.Inspect<>(alias, server, new Inspection.ReadMissingPrivileges()), result -> {
                 boolean wasMissing = missingPrivileges.remove(server) != null;
                 result.value()
                         .result()
@@ -212,9 +213,10 @@ final class Inspections {
                 && !cluster.roles().master().mustEnableEvents()
                 && (last == null || context.moment().isAfter(last.plus(timeFor(PROBES_PER_EVENTS_READ))))) {
             current.eventsQueried = context.moment();
-            context.call(new Call.ReadDisabledEvents(current.master), result -> result.value()
-                    .result()
-                    .ifPresent(events -> current.disabledEvents = result.with(events)));
+            context.call(
+                    new Call.Inspect<>(alias, current.master, new Inspection.ReadDisabledEvents()),
+                    result ->
+                            result.value().result().ifPresent(events -> current.disabledEvents = result.with(events)));
         }
     }
 
@@ -258,7 +260,7 @@ final class Inspections {
                 && master.flavor().canBypassReadOnly()) {
             current.nextUsersRead = context.moment().plus(timeFor(PROBES_PER_USERS_READ));
             context.call(
-                    new Call.ReadPrivilegedUsers(current.master),
+                    new Call.Inspect<>(alias, current.master, new Inspection.ReadPrivilegedUsers()),
                     read -> read.value().result().ifPresent(users -> current.privilegedUsers = users));
         }
     }
@@ -278,7 +280,7 @@ final class Inspections {
                 && status.flavor().canBypassReadOnly()) {
             nextEventsRead.put(server, context.moment().plus(timeFor(PROBES_PER_EVENTS_READ)));
             context.call(
-                    new Call.ReadEnabledEvents(server),
+                    new Call.Inspect<>(alias, server, new Inspection.ReadEnabledEvents()),
                     read -> read.value().result().ifPresent(events -> memory.setRunsEvents(server, !events.isEmpty())));
         }
     }

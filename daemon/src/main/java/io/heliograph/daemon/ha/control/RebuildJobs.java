@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.control;
 
 import io.heliograph.command.RoleState;
+import io.heliograph.daemon.db.Inspection;
 import io.heliograph.daemon.ha.model.RebuildJob;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.plan.Action;
@@ -43,7 +44,7 @@ final class RebuildJobs {
         } else if (action instanceof Action.ReadCopyFacts read) {
             read(
                     action,
-                    new Call.ReadCopyFacts(alias, read.server()),
+                    new Call.Inspect<>(alias, read.server(), new Inspection.ReadCopyFacts()),
                     result -> memory.inspected(read.server(), result));
         } else if (action instanceof Action.ReadHookProgress read) {
             read(

@@ -6,6 +6,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.db.Inspection;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.ha.explain.Commands;
@@ -111,7 +112,9 @@ final class Reconciler {
             if (isReachable.test(server) && !cluster.roles().isOutOfService(server)) {
                 isDraining = true;
                 nextDrain = context.moment().plus(DRAIN_INTERVAL);
-                context.call(new Call.DisconnectWriters(server), result -> drained(server, result.value()));
+                context.call(
+                        new Call.Inspect<>(alias, server, new Inspection.DisconnectWriters()),
+                        result -> drained(server, result.value()));
             }
         }
     }
@@ -229,13 +232,15 @@ final class Reconciler {
                 return true;
             } else if (action instanceof Action.ReadDisabledEvents read) {
                 Scope asked = scope;
-                context.call(new Call.ReadDisabledEvents(read.server()), events -> events.value()
-                        .result()
-                        .filter(unused -> Objects.equals(asked, scope))
-                        .ifPresent(memory::setDisabledEvents));
+                context.call(
+                        new Call.Inspect<>(alias, read.server(), new Inspection.ReadDisabledEvents()),
+                        events -> events.value()
+                                .result()
+                                .filter(unused -> Objects.equals(asked, scope))
+                                .ifPresent(memory::setDisabledEvents));
             } else if (action instanceof Action.ReadPurged read
                     && memory.purged().begin(read)) {
-                context.call(new Call.ReadPurged(read.server()), result -> {
+                context.call(new Call.Inspect<>(alias, read.server(), new Inspection.ReadPurged()), result -> {
                     memory.purged().completed(read, result);
                     loop.hurry();
                 });

@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.control;
 import io.heliograph.command.Command;
 import io.heliograph.command.MissingSchemas;
 import io.heliograph.command.RoleState;
+import io.heliograph.daemon.db.Inspection;
 import io.heliograph.daemon.db.Schemas;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Moment;
@@ -182,7 +183,7 @@ final class SchemaComparisons {
 
         private void read(HostPort from, Consumer<Schemas> then) {
             isBusy = true;
-            context.call(new Call.ReadSchemas(from), result -> {
+            context.call(new Call.Inspect<>(alias, from, new Inspection.ReadSchemas()), result -> {
                 isBusy = false;
                 Schemas schemas = result.value().value();
                 if (schemas == null

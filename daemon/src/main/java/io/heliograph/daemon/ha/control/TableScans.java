@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.control;
 
+import io.heliograph.daemon.db.Inspection;
 import io.heliograph.daemon.db.Prerequisite;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Moment;
@@ -39,7 +40,7 @@ final class TableScans {
         Scan scan = new Scan(
                 status.runId(), context.moment().plus(probeInterval.get().multipliedBy(MIN_INTERVALS)));
         last.put(server, scan);
-        context.call(new Call.ReadTables(server), result -> result.value()
+        context.call(new Call.Inspect<>(cluster.alias(), server, new Inspection.ReadTables()), result -> result.value()
                 .result()
                 .ifPresent(tables -> last.replace(
                         server,

@@ -2,15 +2,11 @@ package io.heliograph.daemon.ha.runtime;
 
 import static io.heliograph.daemon.db.client.ServerRequest.outcomeOf;
 
-import io.heliograph.daemon.db.CopyFacts;
-import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.MissingPrivileges;
+import io.heliograph.daemon.db.Inspection;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
-import io.heliograph.daemon.db.Schemas;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.SourceTls;
-import io.heliograph.daemon.db.Tables;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.MySqlAdmin;
 import io.heliograph.daemon.db.client.MySqlClone;
@@ -24,10 +20,8 @@ import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -153,60 +147,9 @@ public final class AdminConnections implements AutoCloseable {
         return clusters.getOrDefault(alias, Map.of());
     }
 
-    /** Carries out {@link Call.ReadDisabledEvents}, on a connection of its own. */
-    public Outcome<Set<String>> disabledEvents(HostPort server) {
-        return withoutLock(server, admin -> admin::disabledEvents);
-    }
-
-    /** Carries out {@link Call.ReadEnabledEvents}, on a connection of its own. */
-    public Outcome<Set<String>> enabledEvents(HostPort server) {
-        return withoutLock(server, admin -> admin::enabledEvents);
-    }
-
-    /**
-     * Carries out {@link Call.ReadMissingPrivileges}, on a connection of its own. Also reads the filters of the binary
-     * log.
-     */
-    public Outcome<MissingPrivileges> missingPrivileges(HostPort server) {
-        return withoutLock(server, admin -> () -> {
-            admin.statusWithBinlogFilters();
-            return admin.missingPrivileges(false);
-        });
-    }
-
-    /** Carries out {@link Call.ReadPrivilegedUsers}, on a connection of its own. */
-    public Outcome<List<String>> privilegedUsers(HostPort server) {
-        return withoutLock(server, admin -> () -> {
-            admin.status();
-            return admin.privilegedClients(Duration.ofMillis(50)).stream()
-                    .map(MySqlInspector.Client::user)
-                    .distinct()
-                    .sorted()
-                    .toList();
-        });
-    }
-
-    /** Carries out {@link Call.DisconnectWriters}, on a connection of its own. */
-    public Outcome<Integer> disconnectWriters(HostPort server) {
-        return withoutLock(server, admin -> admin::disconnectWriters);
-    }
-
-    /** Carries out {@link Call.ReadSchemas}, on a connection of its own. */
-    public Outcome<Schemas> schemas(HostPort server) {
-        return withoutLock(server, admin -> admin::schemas);
-    }
-
-    /** Carries out {@link Call.ReadTables}, on a connection of its own. */
-    public Outcome<Tables> tables(HostPort server) {
-        return withoutLock(server, admin -> () -> {
-            admin.status();
-            return admin.tables();
-        });
-    }
-
-    /** Carries out {@link Call.ReadCopyFacts}, on a connection of its own. */
-    public Outcome<CopyFacts> copyFacts(String alias, HostPort server) {
-        return withoutLock(server, replication.apply(alias), admin -> admin::copyFacts);
+    /** Carries out {@link Call.Inspect}. */
+    public <T> Outcome<T> inspect(String alias, HostPort server, Inspection<T> inspection) {
+        return withoutLock(alias, server, inspector -> () -> inspector.inspect(inspection));
     }
 
     /** A clone that has not connected yet, which the caller must close. Fails if this node lacks a login. */
@@ -219,14 +162,6 @@ public final class AdminConnections implements AutoCloseable {
                 new MySqlClone(recipient, probe, new MySqlClone.Donor(donor, login, tlsFor(alias, recipient))));
     }
 
-    /** Carries out {@link Call.ReadPurged}, on a connection of its own. */
-    public Outcome<GtidSet> purged(HostPort server) {
-        return withoutLock(server, admin -> () -> {
-            admin.status();
-            return admin.purged();
-        });
-    }
-
     /**
      * Carries out {@link Call.TestReplicationLogin}, on connections of its own. Each test leaves lines in the master's
      * error log, so its result is reused until the login or the replica's accounts change. A failure is tested again
@@ -237,7 +172,7 @@ public final class AdminConnections implements AutoCloseable {
         if (login == null) {
             return Outcome.ok(NO_REPLICATION_USER);
         }
-        return withoutLock(replica, source -> () -> {
+        return withoutLock(alias, replica, source -> () -> {
             SourceTls tls = SourceTls.of(source.status());
             LoginTest.Input input = new LoginTest.Input(master, replica, login, tls, source.accountsVersion());
             LoginTest last = loginTests.get(replica);
@@ -264,16 +199,12 @@ public final class AdminConnections implements AutoCloseable {
         }
     }
 
-    private <T> Outcome<T> withoutLock(HostPort server, Function<MySqlInspector, ServerRequest<T>> request) {
-        return withoutLock(server, null, request);
-    }
-
     private <T> Outcome<T> withoutLock(
-            HostPort server, @Nullable ReplicationLogin login, Function<MySqlInspector, ServerRequest<T>> request) {
+            String alias, HostPort server, Function<MySqlInspector, ServerRequest<T>> request) {
         if (probe == null) {
             return Outcome.failed(Outcome.State.NOT_SENT, NO_LOGIN);
         }
-        try (MySqlInspector admin = new MySqlInspector(server, probe, () -> login)) {
+        try (MySqlInspector admin = new MySqlInspector(server, probe, () -> replication.apply(alias))) {
             return outcomeOf(request.apply(admin));
         }
     }

@@ -225,12 +225,6 @@ final class LiveEnvironment implements AutoCloseable {
                     failure -> new CopyResult(CopyResult.Kind.FAILED, failure.toString()));
         } else if (call instanceof Call.ReadHookProgress read) {
             complete(id, () -> rebuilds.progress(read.job()), failure -> Rebuild.Progress.NONE);
-        } else if (call instanceof Call.ReadSchemas read) {
-            onServer(id, read.server(), () -> admins.schemas(read.server()));
-        } else if (call instanceof Call.ReadTables read) {
-            onServer(id, read.server(), () -> admins.tables(read.server()));
-        } else if (call instanceof Call.ReadCopyFacts read) {
-            onServer(id, read.server(), () -> admins.copyFacts(read.alias(), read.server()));
         } else if (call instanceof Call.ReadLocked read) {
             Object session = sessions.computeIfAbsent(read.alias(), unused -> new Object());
             // a read that has waited in the queue must not take a lock that the controller has released since
@@ -246,22 +240,15 @@ final class LiveEnvironment implements AutoCloseable {
                     id,
                     execute.server(),
                     () -> admins.execute(execute.alias(), execute.server(), execute.operation(), guard));
-        } else if (call instanceof Call.ReadMissingPrivileges read) {
-            onServer(id, read.server(), () -> admins.missingPrivileges(read.server()));
-        } else if (call instanceof Call.ReadEnabledEvents read) {
-            onServer(id, read.server(), () -> admins.enabledEvents(read.server()));
-        } else if (call instanceof Call.ReadPrivilegedUsers read) {
-            onServer(id, read.server(), () -> admins.privilegedUsers(read.server()));
-        } else if (call instanceof Call.DisconnectWriters disconnect) {
-            onServer(id, disconnect.server(), () -> admins.disconnectWriters(disconnect.server()));
-        } else if (call instanceof Call.ReadPurged read) {
-            onServer(id, read.server(), () -> admins.purged(read.server()));
         } else if (call instanceof Call.TestReplicationLogin test) {
             onServer(
                     id, test.replica(), () -> admins.testReplicationLogin(test.alias(), test.master(), test.replica()));
         } else {
-            HostPort server = ((Call.ReadDisabledEvents) call).server();
-            onServer(id, server, () -> admins.disabledEvents(server));
+            Call.Inspect<?> inspect = (Call.Inspect<?>) call;
+            onServer(
+                    id,
+                    inspect.server(),
+                    () -> admins.inspect(inspect.alias(), inspect.server(), inspect.inspection()));
         }
     }
 

@@ -11,6 +11,7 @@ import io.heliograph.command.SemiSync;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.db.Inspection;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Report;
@@ -87,7 +88,8 @@ class MassFailoverTest {
             return areProbesStuck && !server(probe.server()).isRunning() ? null : status(probe.server());
         } else if (call instanceof Call.Execute<?> execute) {
             return serversAt.get(execute.server()).execute(server(execute.server()), execute.operation());
-        } else if (call instanceof Call.ReadDisabledEvents) {
+        } else if (call instanceof Call.Inspect<?> inspect
+                && inspect.inspection() instanceof Inspection.ReadDisabledEvents) {
             return Outcome.ok(Set.of());
         } else if (call instanceof Call.FencePeers) {
             return "";

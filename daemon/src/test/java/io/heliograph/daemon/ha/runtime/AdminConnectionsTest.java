@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Inspection;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.Outcome.State;
@@ -198,7 +199,9 @@ class AdminConnectionsTest {
             for (AdminConnections each :
                     List.of(new AdminConnections(null, alias -> null), new AdminConnections(unnamed, alias -> null))) {
                 assertThat(each.readLocked("orders", master.address()).state()).isEqualTo(State.NOT_SENT);
-                assertThat(each.disabledEvents(master.address()).state()).isEqualTo(State.NOT_SENT);
+                assertThat(each.inspect("orders", master.address(), new Inspection.ReadDisabledEvents())
+                                .state())
+                        .isEqualTo(State.NOT_SENT);
             }
         }
     }
@@ -391,7 +394,8 @@ class AdminConnectionsTest {
         succeed(
                 replica,
                 new Operation.EnableEvents(
-                        admin.disabledEvents(master.address()).value()));
+                        admin.inspect("orders", master.address(), new Inspection.ReadDisabledEvents())
+                                .value()));
 
         assertThat(master.events).isEqualTo(Map.of("purge", "SLAVESIDE_DISABLED", "off", "DISABLED"));
         assertThat(replica.events).isEqualTo(Map.of("purge", "ENABLED", "off", "DISABLED"));

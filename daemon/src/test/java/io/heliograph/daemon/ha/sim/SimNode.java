@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.command.Command;
+import io.heliograph.daemon.db.Inspection;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Controller;
 import io.heliograph.daemon.ha.control.Effect;
@@ -359,26 +360,10 @@ final class SimNode {
                 connections.readLocked(sim.servers.get(read.server()), done::accept);
             } else if (call instanceof Call.Execute<?> execute) {
                 connections.execute(execute, done::accept);
-            } else if (call instanceof Call.ReadDisabledEvents read) {
-                connections.readDisabledEvents(sim.servers.get(read.server()), done::accept);
-            } else if (call instanceof Call.ReadMissingPrivileges read) {
-                connections.readMissingPrivileges(sim.servers.get(read.server()), done::accept);
-            } else if (call instanceof Call.ReadEnabledEvents read) {
-                connections.readEnabledEvents(sim.servers.get(read.server()), done::accept);
-            } else if (call instanceof Call.ReadPrivilegedUsers read) {
-                connections.readPrivilegedUsers(sim.servers.get(read.server()), done::accept);
-            } else if (call instanceof Call.DisconnectWriters disconnect) {
-                connections.disconnectWriters(sim.servers.get(disconnect.server()), done::accept);
-            } else if (call instanceof Call.ReadPurged read) {
-                connections.readPurged(sim.servers.get(read.server()), done::accept);
+            } else if (call instanceof Call.Inspect<?> inspect) {
+                inspect(sim.servers.get(inspect.server()), inspect.inspection(), done);
             } else if (call instanceof Call.TestReplicationLogin test) {
                 connections.testReplicationLogin(sim.servers.get(test.replica()), done::accept);
-            } else if (call instanceof Call.ReadSchemas read) {
-                connections.inspect(sim.servers.get(read.server()), sim.catalogs::schemas, done::accept);
-            } else if (call instanceof Call.ReadTables read) {
-                connections.inspect(sim.servers.get(read.server()), sim.catalogs::tables, done::accept);
-            } else if (call instanceof Call.ReadCopyFacts read) {
-                connections.inspect(sim.servers.get(read.server()), sim.rebuilds::facts, done::accept);
             } else if (call instanceof Call.SaveErrant save) {
                 sim.rebuilds.save(SimNode.this, save.job(), done::accept);
             } else if (call instanceof Call.Copy copy) {
@@ -407,6 +392,30 @@ final class SimNode {
                 sim.hooks.start(SimNode.this, hook, done);
             } else {
                 throw new AssertionError("unexpected " + call);
+            }
+        }
+
+        private void inspect(SimServer server, Inspection<?> inspection, Consumer<Object> done) {
+            if (inspection instanceof Inspection.ReadDisabledEvents) {
+                connections.readDisabledEvents(server, done::accept);
+            } else if (inspection instanceof Inspection.ReadEnabledEvents) {
+                connections.readEnabledEvents(server, done::accept);
+            } else if (inspection instanceof Inspection.ReadMissingPrivileges) {
+                connections.readMissingPrivileges(server, done::accept);
+            } else if (inspection instanceof Inspection.ReadPrivilegedUsers) {
+                connections.readPrivilegedUsers(server, done::accept);
+            } else if (inspection instanceof Inspection.DisconnectWriters) {
+                connections.disconnectWriters(server, done::accept);
+            } else if (inspection instanceof Inspection.ReadPurged) {
+                connections.readPurged(server, done::accept);
+            } else if (inspection instanceof Inspection.ReadSchemas) {
+                connections.inspect(server, sim.catalogs::schemas, done::accept);
+            } else if (inspection instanceof Inspection.ReadTables) {
+                connections.inspect(server, sim.catalogs::tables, done::accept);
+            } else if (inspection instanceof Inspection.ReadCopyFacts) {
+                connections.inspect(server, sim.rebuilds::facts, done::accept);
+            } else {
+                throw new AssertionError("unexpected " + inspection);
             }
         }
 

@@ -227,6 +227,8 @@ public sealed interface Command {
      *     has. Then an automatic failover needs no protection, and ignores the cooldown, as if it kept the old master
      * @param steps for the timeline
      * @param cooldownMillis the cooldown that begins if an automatic failover changes the master; 0 for none
+     * @param process the candidate as the leader has read it. The plan has judged its data, so the monitor must not
+     *     distrust it for a loss in an earlier restart. Null keeps its recorded identity
      */
     record PromoteMaster(
             long reparent,
@@ -234,7 +236,8 @@ public sealed interface Command {
             RoleState roles,
             boolean hasOldMasterReturned,
             List<Step> steps,
-            long cooldownMillis)
+            long cooldownMillis,
+            @Nullable KnownServer process)
             implements Command {
         public PromoteMaster {
             steps = List.copyOf(steps);

@@ -172,6 +172,8 @@ final class ReparentCommands {
         List<KnownServer> kept = monitoring.known().stream()
                 .filter(each ->
                         replaced.contains(each.server()) || each.server().equals(next.to()))
+                .map(each ->
+                        each.server().equals(next.to()) ? Objects.requireNonNullElse(command.process(), each) : each)
                 .toList();
         now.clusters()
                 .put(now.clusters()

@@ -178,7 +178,8 @@ final class Commands {
                 ROLES,
                 true,
                 REPARENT.timeline(),
-                3_600_000));
+                3_600_000,
+                new KnownServer(IPV4.address(), "1700000000", 12, 0, "7:1-9", "6:1-4")));
         examples.add(new AdvanceReparent("orders", 7, Reparent.Phase.DONE, REPARENT.progress(), REPARENT.timeline()));
         examples.add(new AbortReparent(
                 "orders", new AbortReparent.Expected(7, Reparent.Phase.PROMOTING), 1_700_000_000_000L, 3_600_000));
@@ -316,7 +317,8 @@ final class Commands {
                                         Arbitraries.of(true, false),
                                         reparents.map(Reparent::timeline),
                                         Arbitraries.longs())
-                                .as(PromoteMaster::new)),
+                                .as((reparentId, set, state, hasReturned, timeline, cooldown) -> new PromoteMaster(
+                                        reparentId, set, state, hasReturned, timeline, cooldown, null))),
                 Map.entry(
                         Command.ReleaseFailovers.class,
                         Combinators.combine(names().list().ofMaxSize(3), Arbitraries.longs())

@@ -83,7 +83,8 @@ class StateMachineReparentTest {
                 roles,
                 hasOldMasterReturned,
                 List.of(),
-                cluster().policy().timing().cooldownMillis());
+                cluster().policy().timing().cooldownMillis(),
+                null);
     }
 
     private void advance(Phase phase, Step... steps) {
@@ -335,7 +336,8 @@ class StateMachineReparentTest {
                 cluster().roles(),
                 false,
                 List.of(new Step(1100, Step.Type.CANDIDATE_CHOSEN, "")),
-                cluster().policy().timing().cooldownMillis()));
+                cluster().policy().timing().cooldownMillis(),
+                null));
         advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));
         advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));
         advance(Phase.DONE, new Step(1500, Step.Type.COMPLETED, ""));

@@ -553,7 +553,8 @@ public final class WriteService {
                             promote.roles(),
                             promote.hasOldMasterReturned(),
                             promote.steps(),
-                            promote.cooldownMillis()),
+                            promote.cooldownMillis(),
+                            promote.process()),
                     executor);
         }
         return command instanceof SetDetectedMaster detected

@@ -1,16 +1,13 @@
 package io.heliograph.daemon.ha.control;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.KnownServer;
 import io.heliograph.command.Master;
-import io.heliograph.command.Monitoring;
 import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Reparent.Fact;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
-import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -319,35 +316,6 @@ final class Execution {
                 .findFirst();
     }
 
-    /**
-     * Records the process of a published candidate that had restarted since the log last recorded it. The plan has
-     * judged its data, and the timeline reports any loss. With the old entry, {@link Monitor} would distrust the new
-     * master for lacking those transactions. It still does if the leader fails before this commit.
-     *
-     * @param round the round that chose the candidate
-     */
-    private void recordRestartOf(HostPort candidate, Round round) {
-        RegisteredCluster published = context.state().clusters().get(alias).orElse(null);
-        if (published == null
-                || !published.master().address().equals(candidate)
-                || round.cluster().master().address().equals(candidate)) {
-            return;
-        }
-        ServerStatus status = round.view().get(candidate).server();
-        List<KnownServer> known = published.monitoring().map(Monitoring::known).orElse(List.of());
-        List<KnownServer> next = known.stream()
-                .map(each -> each.server().equals(candidate) && !each.runId().equals(status.runId())
-                        ? KnownServers.entryOf(candidate, status)
-                        : each)
-                .toList();
-        if (!next.equals(known)) {
-            context.call(
-                    new Call.Commit(
-                            new Command.SetKnown(alias, published.revision().value(), next)),
-                    done -> {});
-        }
-    }
-
     private void publish(Round round, Reparent reparent, Action.Publish publish) {
         List<Step> all = new ArrayList<>(steps);
         List<Step> added = publish.steps().stream()
@@ -371,10 +339,13 @@ final class Execution {
                         publish.roles(),
                         publish.hasOldMasterReturned(),
                         all,
-                        round.cluster().policy().timing().cooldownMillis())),
+                        round.cluster().policy().timing().cooldownMillis(),
+                        KnownServers.entryOf(
+                                publish.server(),
+                                round.view().get(publish.server()).server()))),
                 done -> {
                     if (done.value()) {
-                        recordRestartOf(publish.server(), round);
+
                         steps.clear();
                         waitingFor = null;
                         lastOperations.clear();

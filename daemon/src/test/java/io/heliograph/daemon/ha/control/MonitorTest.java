@@ -852,7 +852,8 @@ class MonitorTest {
                         .with(DB1, its -> its.with(new Verdict.Diverged(Verdict.Cause.ERRANT_TRANSACTIONS, ""))),
                 false,
                 List.of(),
-                3_600_000));
+                3_600_000,
+                null));
         node.apply(new Command.AdvanceReparent(
                 "orders", reparent().id(), Reparent.Phase.REPOINTING, Reparent.Progress.NONE, List.of()));
         node.apply(new Command.AdvanceReparent(

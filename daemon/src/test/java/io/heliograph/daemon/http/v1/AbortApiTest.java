@@ -76,7 +76,8 @@ class AbortApiTest {
                 cluster().roles(),
                 false,
                 List.of(),
-                3_600_000));
+                3_600_000,
+                null));
     }
 
     private void advance(Phase phase, Step... steps) {

@@ -5,7 +5,7 @@ package io.heliograph.command;
  *
  * @param gtids in MySQL's notation; for MariaDB, {@code DOMAIN-SERVER_ID:FIRST-LAST}. Empty for none
  * @param count the number of those transactions
- * @param isExact false if the server had restarted, which can have removed further transactions from its binary log,
+ * @param isExact false if the server may have restarted, which can remove further transactions from its binary log,
  *     or if the new master has reused some of the GTIDs
  */
 public record MeasuredLoss(String gtids, long count, boolean isExact) {}

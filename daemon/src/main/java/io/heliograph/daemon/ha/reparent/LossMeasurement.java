@@ -40,7 +40,8 @@ public final class LossMeasurement {
                         && !probes.get(old).bypassesReadOnly())
                 .flatMap(old -> failoverFrom(old, cluster, history).stream())
                 .flatMap(failover ->
-                        measure(failover, cluster, view.get(failover.from()).server(), master.server()).stream())
+                        measure(failover, cluster, view.get(failover.from()).server(), master.server(), probes)
+                                .stream())
                 .findFirst();
     }
 
@@ -52,7 +53,11 @@ public final class LossMeasurement {
     }
 
     private static Optional<Command.RecordLoss> measure(
-            MasterChange failover, RegisteredCluster cluster, ServerStatus old, ServerStatus master) {
+            MasterChange failover,
+            RegisteredCluster cluster,
+            ServerStatus old,
+            ServerStatus master,
+            ClusterView probes) {
         // a master with the same id reuses the GTIDs of the lost transactions
         boolean hasSharedId = old.id().equals(master.id())
                 || (cluster.roles().of(failover.from()).verdict() instanceof Verdict.Diverged diverged
@@ -76,9 +81,14 @@ public final class LossMeasurement {
         if (recorded != null && recorded.count() >= lost.size()) {
             return Optional.empty();
         }
+        // A crash can erase commits without a trace. The log can have a process that began after the last write, so a
+        // probe must have seen this process writable. A status that comes from the log has no id.
+        ServerStatus lastWritable = probes.get(failover.from()).history().written();
         boolean isExact = recorded != null
                 ? recorded.isExact()
                 : old.sources().isEmpty()
+                        && !lastWritable.id().isEmpty()
+                        && lastWritable.isSameRun(old)
                         && beforeFailover
                                 .filter(known -> known.runId().equals(old.runId()))
                                 .isPresent();

@@ -8,6 +8,7 @@ import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.topology.KnownServers;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -30,6 +31,15 @@ class DurabilityScenarioTest extends Scenario {
         master.flushesCommits = false;
         sim.expect(
                 "the log knows it", 3_000, () -> !sim.cluster().roles().master().isDurable());
+    }
+
+    private void loseCommitsEverywhere() {
+        stopFlushing(db2);
+        survivors.forEach(SimServer::kill);
+        sim.run(3_000);
+        survivors.forEach(each -> each.truncate(30));
+        survivors.forEach(each -> each.restart(false));
+        sim.run(5_000);
     }
 
     private void expectNoWrites() {
@@ -299,12 +309,7 @@ class DurabilityScenarioTest extends Scenario {
         Setup setup = Setup.semiSync(version, 4);
         setup.blankAfter = Duration.ofSeconds(3);
         startAfterFailover(setup);
-        stopFlushing(db2);
-        survivors.forEach(SimServer::kill);
-        sim.run(3_000);
-        survivors.forEach(each -> each.truncate(30));
-        survivors.forEach(each -> each.restart(false));
-        sim.run(5_000);
+        loseCommitsEverywhere();
 
         expectForcedFailoverWithUnknownLoss();
 
@@ -313,6 +318,42 @@ class DurabilityScenarioTest extends Scenario {
                 10_000,
                 () -> liveness.isServed() && !sim.cluster().isWithdrawn());
         assertThat(sim.status().has(Condition.DATA_CHANGED)).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_leader_dies_as_it_publishes_a_server_that_lost_transactions_then_the_next_one_trusts_it(
+            String version) {
+        startAfterFailover(Setup.semiSync(version, 4));
+        loseCommitsEverywhere();
+        heliograph("failover orders --force");
+        for (int millis = 0; millis < 20_000 && sim.master() == db2; millis++) {
+            sim.run(1);
+        }
+
+        sim.leader().kill();
+
+        expectMaster(sim.master(), 20_000);
+        sim.expectAlways(
+                "the new master is trusted",
+                10_000,
+                () -> liveness.isServed() && !sim.status().has(Condition.DATA_CHANGED));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_replicas_have_long_followed_a_master_that_lost_commits_then_its_measured_loss_is_not_exact(
+            String version) {
+        startAfterFailover(Setup.semiSync(version, 4));
+        loseCommitsEverywhere();
+        sim.run(2 * KnownServers.GRACE_MILLIS);
+
+        expectForcedFailoverWithUnknownLoss();
+        sim.run(5_000);
+
+        assertThat(sim.log.state().history().all())
+                .last()
+                .satisfies(failover -> assertThat(failover.loss().isExact()).isFalse());
     }
 
     @Test

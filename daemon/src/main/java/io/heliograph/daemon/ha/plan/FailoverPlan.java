@@ -1,5 +1,15 @@
 package io.heliograph.daemon.ha.plan;
 
+import static io.heliograph.daemon.ha.plan.Safeguard.ALL_REACHABLE_REPLICAS;
+import static io.heliograph.daemon.ha.plan.Safeguard.BEST_CANDIDATE;
+import static io.heliograph.daemon.ha.plan.Safeguard.COMPLETE_CANDIDATE;
+import static io.heliograph.daemon.ha.plan.Safeguard.KEEP_MASTER;
+import static io.heliograph.daemon.ha.plan.Safeguard.LOSS_LIMIT;
+import static io.heliograph.daemon.ha.plan.Safeguard.NO_REMAINING_ACKS;
+import static io.heliograph.daemon.ha.plan.Safeguard.NO_RIVAL;
+import static io.heliograph.daemon.ha.plan.Safeguard.SEMI_SYNC_PROOF;
+import static io.heliograph.daemon.ha.plan.Safeguard.UNREACHABLE_REPLICAS;
+
 import io.heliograph.command.MissingSchemas;
 import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
@@ -27,9 +37,12 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +50,8 @@ import org.jspecify.annotations.Nullable;
  * Which server a failover promotes, what blocks it, and what it loses. It is a pure function of its arguments. The
  * readiness, dry runs, a running failover, its timeline and automatic rebuild all use it. No other class says that
  * nothing is lost.
+ *
+ * <p>The rules do not depend on the kind of request. They ask only which {@link Safeguard safeguards} it leaves.
  *
  * <h2>Why a failover is lossless</h2>
  *
@@ -67,6 +82,8 @@ public final class FailoverPlan {
     /** The ACKs of each commit, and the servers that can have sent them. */
     private final SemiSync semiSync;
 
+    private final Set<Safeguard> safeguards = EnumSet.allOf(Safeguard.class);
+    private final boolean isProtected;
     private final boolean mayResume;
 
     /** The reachable servers whose transactions the new master must have. */
@@ -84,7 +101,9 @@ public final class FailoverPlan {
         this.view = situation.view();
         this.master = situation.master();
         this.replicas = Candidates.forRequest(cluster, view, request, situation.observations(), situation.millis());
-        this.semiSync = semiSync();
+        this.semiSync = situation.semiSync();
+        this.safeguards.removeIf(each -> !each.appliesTo(request, situation));
+        this.isProtected = cluster.roles().isProtected() || situation.isHypothetical();
         this.mayResume = view.isReachable(master) && !isMasterAbandoned();
         this.holders =
                 view.reachable().stream().filter(this::mustKeepTransactionsOf).toList();
@@ -127,14 +146,14 @@ public final class FailoverPlan {
      */
     public List<Blocker> blockers() {
         List<Blocker> blockers = new ArrayList<>();
-        if (!request.isForced()) {
+        if (requires(NO_RIVAL)) {
             Replicas.rival(cluster, view, server -> false).ifPresent(blockers::add);
         }
         if (resumesMaster()) {
             return blockers;
         }
-        boolean needsSemiSyncSet = !request.isForced() && reliesOnSemiSyncSet() && !isMasterIntactAndReadOnly();
-        if (needsSemiSyncSet && !isProtected()) {
+        boolean needsSemiSyncSet = requires(SEMI_SYNC_PROOF) && !isMasterIntactAndReadOnly();
+        if (needsSemiSyncSet && !isProtected) {
             blockers.add(Holds.unprotected(cluster, force(request.candidate())));
         }
         blockers.addAll(shortfall());
@@ -155,7 +174,7 @@ public final class FailoverPlan {
      * receivers.
      */
     public List<Blocker> remainingAcks() {
-        return !request.isAutomatic()
+        return !requires(NO_REMAINING_ACKS)
                 ? List.of()
                 : doubtsThatBreakProof(server -> Replicas.isReceiverStarted(at(server))
                         ? Optional.of(new Blocker(
@@ -210,46 +229,16 @@ public final class FailoverPlan {
 
     /** Whether the request accepts a candidate that lacks transactions of another server. */
     public boolean mayLoseData() {
-        return request.isForced() || (request.isAutomatic() && semiSync.requiredAcks() == 0);
+        return !requires(COMPLETE_CANDIDATE);
     }
 
     // ---- the proof by the semi-sync set
 
     private boolean isProvenBySemiSyncSet() {
-        return !request.isForced()
-                && reliesOnSemiSyncSet()
-                && isProtected()
+        return requires(SEMI_SYNC_PROOF)
+                && isProtected
                 && doubtsThatBreakProof(this::doubtAbout).isEmpty()
                 && shortfall().isEmpty();
-    }
-
-    private boolean reliesOnSemiSyncSet() {
-        return semiSync.requiredAcks() > 0
-                && (request.isAutomatic() || cluster.policy().isLossless());
-    }
-
-    private boolean isProtected() {
-        return cluster.roles().isProtected() || isHypothetical();
-    }
-
-    /** The readiness of a cluster without automatic failover says what turning that on would give. */
-    private boolean isHypothetical() {
-        return situation.stage() instanceof Situation.Outlook
-                && !cluster.policy().isAutomatic();
-    }
-
-    private SemiSync semiSync() {
-        Reparent running = situation.running();
-        if (isHypothetical() && cluster.policy().maxDataLossMillis() == 0) {
-            return new SemiSync(
-                    view.servers().keySet().stream()
-                            .filter(server -> !view.isReachable(server)
-                                    || at(server).server().isSemiSyncReplica())
-                            .toList(),
-                    1,
-                    ServerStatus.DAY_MILLIS);
-        }
-        return running == null ? cluster.semiSync() : running.semiSync();
     }
 
     /** The doubts about the replicas of the set, if those replicas alone can have acknowledged a commit. */
@@ -272,14 +261,14 @@ public final class FailoverPlan {
         ProbeResult probe = at(server);
         if (!probe.isReachable()) {
             boolean needsDeclaration =
-                    situation.isMasterStillWriting() && !isHypothetical() && needsDeclaration(server);
+                    situation.isMasterStillWriting() && !situation.isHypothetical() && needsDeclaration(server);
             return Optional.of(new Blocker(
                     probe.isDown() ? Kind.UNSEEN_REPLICA : Kind.PROBE_FAILED,
                     server,
                     ReadinessText.semiSyncReplicaUnknown(server, probe),
                     bringBack(server)
                             .or(needsDeclaration ? Advice.declareStopped(cluster.alias(), server) : force(null))));
-        } else if (!isHypothetical() && !Replicas.isVerified(cluster, server, view)) {
+        } else if (!situation.isHypothetical() && !Replicas.isVerified(cluster, server, view)) {
             Remedy safe = view.isReachable(master) ? Remedy.NONE : Advice.start(master);
             return Optional.of(new Blocker(
                     Kind.RESTARTED,
@@ -289,10 +278,8 @@ public final class FailoverPlan {
                             : ReadinessText.mayHaveDiscardedWrites(server),
                     safe.or(force(null))));
         }
-        boolean hearsLostMaster = situation.stage() instanceof Situation.Outlook
-                && view.isDown(master)
-                && probe.hearsSource()
-                && master.equals(probe.source());
+        boolean hearsLostMaster =
+                situation.isOutlook() && view.isDown(master) && probe.hearsSource() && master.equals(probe.source());
         return hearsLostMaster
                 ? Optional.of(new Blocker(Kind.MASTER_REACHABLE, server, ReadinessText.stillConnected(server)))
                 : Optional.empty();
@@ -315,11 +302,7 @@ public final class FailoverPlan {
 
     /** Whether the old master is replaced even if it responds: the operator wants that, or it may have lost commits. */
     public boolean isMasterAbandoned() {
-        Reparent running = situation.running();
-        boolean isReplacementRequested = running == null
-                ? !request.isAutomatic() || situation.stage() instanceof Situation.Outlook
-                : request.isForced() || running.baseline().witnesses().contains(master);
-        return isReplacementRequested || blockerOfResuming(cluster, view).isPresent();
+        return !requires(KEEP_MASTER) || blockerOfResuming(cluster, view).isPresent();
     }
 
     /**
@@ -358,6 +341,25 @@ public final class FailoverPlan {
                         || !cluster.master().address().equals(blocker.server()));
     }
 
+    /**
+     * Whether an operator loses no acknowledged write by making this server the master, without a failover. It must
+     * have applied its own relay log and the writes of all other servers. Each of those must respond, and be read-only.
+     * An old master does not count if its failover was lossless.
+     *
+     * @return false if the published master may have lost commits, which no comparison can find
+     */
+    public static boolean isLosslessAsMaster(RegisteredCluster cluster, ClusterView view, HostPort server) {
+        ServerStatus status = view.get(server).server();
+        Predicate<HostPort> isCovered = other -> cluster.roles().of(other).hasNoAcknowledgedLoss()
+                || (view.isReachable(other)
+                        && status.executed().contains(view.get(other).server().retrieved()));
+        return status.isDrained()
+                && blockerOfResuming(cluster, view).isEmpty()
+                && view.servers().keySet().stream()
+                        .allMatch(other ->
+                                other.equals(server) || (!view.get(other).writable() && isCovered.test(other)));
+    }
+
     /** The master resumes because the log calls it durable. Its new process can still cast doubt on that. */
     private Loss lossOfResuming() {
         ServerStatus status = at(master).server();
@@ -373,21 +375,15 @@ public final class FailoverPlan {
     // ---- what the candidate must have
 
     private boolean mustKeepTransactionsOf(HostPort server) {
-        // the operator learns of everything beforehand; later, a hung master or a stray server must not block
-        boolean isOperatorAsking =
-                situation.stage() instanceof Situation.Proposed && request.kind() == Reparent.Kind.MANUAL_FAILOVER;
         if (server.equals(master)) {
-            return mayResume || isOperatorAsking;
+            return mayResume || requires(BEST_CANDIDATE);
         } else if (Replicas.isDisregarded(cluster, server)
                 || (cluster.roles().of(server).isDiverged() && cannotHoldOnlyCopy(server))) {
             return false;
         } else if (replicas.has(server, Kind.WRONG_SOURCE)) {
-            return isOperatorAsking || maySendAcks(server);
+            return requires(BEST_CANDIDATE) || maySendAcks(server);
         }
-        return !request.isAutomatic()
-                || semiSync.requiredAcks() == 0
-                || maySendAcks(server)
-                || replicas.canPassOn(server);
+        return requires(ALL_REACHABLE_REPLICAS) || maySendAcks(server) || replicas.canPassOn(server);
     }
 
     /** Whether the log shows that no acknowledged write of the master is on this server alone. */
@@ -406,7 +402,7 @@ public final class FailoverPlan {
     /** A failover lets the replicas of a reachable master receive its last transactions. */
     private boolean isStillReceiving(HostPort server) {
         return situation.stage() instanceof Situation.Proposed
-                && !request.isAutomatic()
+                && !requires(KEEP_MASTER)
                 && view.isReachable(master)
                 && at(server).receiving()
                 && master.equals(at(server).source());
@@ -429,7 +425,7 @@ public final class FailoverPlan {
         ServerStatus status = at(server).server();
         DataLoss lastWrites = situation.lastWrites();
         Reparent running = situation.running();
-        if (!request.isAutomatic() || !mayLoseData()) {
+        if (!requires(LOSS_LIMIT)) {
             return true;
         } else if (running != null) {
             // also check the latest samples: the master may have kept writing while a hook delayed the failover
@@ -438,7 +434,7 @@ public final class FailoverPlan {
                             .union(lastWrites.minimum(limit).orElse(GtidSet.NONE)));
         }
         // while the master responds, a replica must be proven too far behind, because its probe can be seconds old
-        return (situation.stage() instanceof Situation.Outlook && view.isReachable(master))
+        return (situation.isOutlook() && view.isReachable(master))
                 ? !lastWrites.lacksOlderThan(at(server).ageMillis() + limit, status)
                 : lastWrites.millis(status).filter(millis -> millis <= limit).isPresent();
     }
@@ -446,7 +442,6 @@ public final class FailoverPlan {
     /** Why no candidate can get what it must have. */
     private List<Blocker> shortfall() {
         HostPort candidate = candidate();
-        boolean isRunning = situation.running() != null;
         if (readyCandidate != null) {
             return List.of();
         } else if (candidate == null) {
@@ -454,12 +449,11 @@ public final class FailoverPlan {
                     ? PreflightText.NO_CANDIDATE
                     : TimelineText.namedCandidateUnavailable(request.candidate());
             return List.of(new Blocker(Kind.NO_CANDIDATE, null, message, forceAnyReplica()));
-        } else if (!isWithinLossLimit(candidate) && !(isRunning && !donors().isEmpty())) {
+        } else if (!isWithinLossLimit(candidate) && (situation.running() == null || donors().isEmpty())) {
             return List.of(tooMuchLoss());
         }
         // an operator who names a candidate is told of a better one
-        boolean hasBetter =
-                !isRunning && !request.isForced() && donors().stream().anyMatch(replicas::isOnlyPassedOverByName);
+        boolean hasBetter = requires(BEST_CANDIDATE) && donors().stream().anyMatch(replicas::isOnlyPassedOverByName);
         return holders.stream()
                 .filter(holder -> (donors().isEmpty() || hasBetter) && !containsTransactionsOf(candidate, holder))
                 .map(holder -> new Blocker(
@@ -497,17 +491,13 @@ public final class FailoverPlan {
 
     /**
      * The unreachable replicas that an operator's failover waits for. Once it runs, those are the replicas that were
-     * reachable when it began. A forced failover waits briefly, so that one slow response hides no loss.
+     * reachable when it began.
      */
     private Stream<HostPort> unseenReplicas() {
-        Reparent running = situation.running();
-        boolean waits = request.isForced()
-                ? running != null && !situation.hasTakenLongerThan(Choice.RESCUE_TIMEOUT)
-                : !request.isAutomatic();
         return view.servers().keySet().stream()
-                .filter(server -> waits && !server.equals(master) && !view.isReachable(server))
-                .filter(server -> running != null
-                        ? running.baseline().witnesses().contains(server)
+                .filter(server -> requires(UNREACHABLE_REPLICAS) && !server.equals(master) && !view.isReachable(server))
+                .filter(server -> situation.running() != null
+                        ? situation.wasReachableAtStart(server)
                         : !Replicas.isDisregarded(cluster, server) && !cannotHoldOnlyCopy(server));
     }
 
@@ -571,6 +561,10 @@ public final class FailoverPlan {
         boolean isPointless = (situation.stage() instanceof Situation.Outlook outlook && !outlook.isMasterDead())
                 || (request.isForced() && candidate == null);
         return isPointless ? Remedy.NONE : Advice.forceFailover(cluster.alias(), candidate);
+    }
+
+    private boolean requires(Safeguard safeguard) {
+        return safeguards.contains(safeguard);
     }
 
     private ProbeResult at(HostPort server) {

@@ -1,6 +1,8 @@
 package io.heliograph.daemon.ha.plan;
 
 import io.heliograph.command.Reparent;
+import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.fsm.RegisteredCluster;
@@ -78,6 +80,36 @@ public record Situation(
 
     /** Whether the master is only assumed to be dead. Its replicas then differ because their probes differ in age. */
     boolean isMasterStillWriting() {
-        return stage instanceof Outlook && view.get(master()).writable();
+        return isOutlook() && view.get(master()).writable();
+    }
+
+    /** The readiness of a cluster without automatic failover says what turning that on would give. */
+    boolean isHypothetical() {
+        return isOutlook() && !cluster.policy().isAutomatic();
+    }
+
+    /** The ACKs of each commit, and the servers that can have sent them. */
+    SemiSync semiSync() {
+        Reparent running = running();
+        if (isHypothetical() && cluster.policy().maxDataLossMillis() == 0) {
+            return new SemiSync(
+                    view.servers().keySet().stream()
+                            .filter(server -> !view.isReachable(server)
+                                    || view.get(server).server().isSemiSyncReplica())
+                            .toList(),
+                    1,
+                    ServerStatus.DAY_MILLIS);
+        }
+        return running == null ? cluster.semiSync() : running.semiSync();
+    }
+
+    /** Whether the failover is running, and the server was reachable when it began. */
+    boolean wasReachableAtStart(HostPort server) {
+        return stage instanceof Running running
+                && running.reparent().baseline().witnesses().contains(server);
+    }
+
+    boolean isOutlook() {
+        return stage instanceof Outlook;
     }
 }

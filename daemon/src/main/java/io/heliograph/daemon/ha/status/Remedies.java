@@ -6,7 +6,6 @@ import io.heliograph.command.ServerState;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.condition.Impact;
-import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Prerequisite;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
@@ -151,7 +150,7 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
         }
         // after an abort or a restore, the published master can still be a replica
         boolean hasSource = !at(master()).server().sources().isEmpty();
-        return hasNewestWrites(master())
+        return FailoverPlan.isLosslessAsMaster(cluster, view, master())
                 ? found.withRemedy(Advice.makeWritable(master(), hasSource, true))
                 : found.withFact(ConditionText.MAY_LACK_WRITES)
                         .withRemedy(
@@ -183,25 +182,10 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
                         .withRemedy(compare.or(Advice.acceptData(alias(), server)))
                 : found.withRemedy(
                         at(server).writable()
-                                ? Advice.publish(cluster, server, hasNewestWrites(server))
+                                ? Advice.publish(
+                                                cluster, server, FailoverPlan.isLosslessAsMaster(cluster, view, server))
                                         .or(compare)
                                 : compare);
-    }
-
-    /**
-     * Whether a server has applied its own relay log and the writes of all other servers. Each of those must respond,
-     * and be read-only. An old master does not count if its failover was lossless.
-     */
-    private boolean hasNewestWrites(HostPort server) {
-        GtidSet applied = at(server).server().executed();
-        return at(server).server().isDrained()
-                && view.servers().keySet().stream()
-                        .filter(other -> !other.equals(server))
-                        .allMatch(other -> !at(other).writable()
-                                && (stateOf(other).hasNoAcknowledgedLoss()
-                                        || (view.isReachable(other)
-                                                && applied.contains(
-                                                        at(other).server().retrieved()))));
     }
 
     /** Whether a replica has received writes that neither it nor the master has applied. */

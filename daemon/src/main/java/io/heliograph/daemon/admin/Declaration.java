@@ -2,6 +2,7 @@ package io.heliograph.daemon.admin;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
@@ -9,19 +10,15 @@ import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
-import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.masters.Decision;
+import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.Tenure;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
-import java.time.Duration;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -31,23 +28,9 @@ import org.jspecify.annotations.Nullable;
  * {@code cluster configure}.
  */
 @JsonInclude(Include.NON_NULL)
-public record Declaration(
-        @Nullable String kind,
-        @Nullable List<HostPort> servers,
-        @Nullable Map<HostPort, @Nullable String> dataCentres,
-        @Nullable Boolean autoFailover,
-        @Nullable Boolean autoRebuild,
-        @Nullable Boolean strict,
-        @Nullable String maxDataLoss,
-        @Nullable String failoverDelay,
-        @Nullable String stallTimeout,
-        @Nullable String cooldown,
-        @Nullable List<HostPort> noPromote,
-        @Nullable List<HostPort> prefer,
-        @Nullable Boolean sameDcOnly) {
+public record Declaration(@Nullable List<HostPort> servers, @JsonUnwrapped ClusterOptions options) {
 
-    private static final Declaration UNMONITORED =
-            new Declaration(null, null, null, null, null, null, null, null, null, null, null, null, null);
+    private static final Declaration UNMONITORED = new Declaration(null, ClusterOptions.NONE);
 
     /**
      * Returns the form in which equal settings are equal: sorted servers, and no field that has its default.
@@ -55,29 +38,9 @@ public record Declaration(
      * @param settings null for an unmonitored cluster
      */
     public static Declaration of(@Nullable ClusterSettings settings) {
-        if (settings == null) {
-            return UNMONITORED;
-        }
-        SettingsPatch all = patch(null, settings, false);
-        SettingsPatch defaults = patch(null, new ClusterSettings(Monitoring.Kind.MYSQL, settings.servers()), false);
-        return new Declaration(
-                unlessEqual(all.kind(), defaults.kind()),
-                settings.servers(),
-                unlessEqual(dataCentresOf(settings), Map.of()),
-                unlessEqual(all.autoFailover(), defaults.autoFailover()),
-                unlessEqual(all.autoRebuild(), defaults.autoRebuild()),
-                unlessEqual(all.strict(), defaults.strict()),
-                unlessEqual(all.maxDataLoss(), defaults.maxDataLoss()),
-                unlessEqual(all.failoverDelay(), defaults.failoverDelay()),
-                unlessEqual(all.stallTimeout(), defaults.stallTimeout()),
-                unlessEqual(all.cooldown(), defaults.cooldown()),
-                unlessEqual(all.noPromote(), defaults.noPromote()),
-                unlessEqual(all.prefer(), defaults.prefer()),
-                unlessEqual(all.sameDcOnly(), defaults.sameDcOnly()));
-    }
-
-    private static <T> @Nullable T unlessEqual(@Nullable T value, @Nullable T byDefault) {
-        return Objects.equals(value, byDefault) ? null : value;
+        return settings == null
+                ? UNMONITORED
+                : new Declaration(settings.servers(), ClusterOptions.withoutDefaults(settings));
     }
 
     /** Returns the declared data centres, in the order of the servers. */
@@ -94,25 +57,10 @@ public record Declaration(
         if (equals(UNMONITORED)) {
             return Decision.of(Optional.empty());
         } else if (servers == null || servers.isEmpty()) {
-            return Decision.invalid("the field servers is missing; only a monitored cluster has settings");
+            return new Decision.Rejected<>(new WriteOutcome.Invalid(
+                    "the field servers is missing; only a monitored cluster has settings", "servers"));
         }
-        return new SettingsPatch(
-                        kind,
-                        servers,
-                        null,
-                        dataCentres,
-                        true,
-                        autoFailover,
-                        autoRebuild,
-                        strict,
-                        maxDataLoss,
-                        failoverDelay,
-                        stallTimeout,
-                        cooldown,
-                        noPromote,
-                        prefer,
-                        sameDcOnly,
-                        false)
+        return new SettingsPatch(servers, null, options, true, false)
                 .applyTo(null, servers.get(0))
                 .map(Optional::of);
     }
@@ -162,30 +110,14 @@ public record Declaration(
         if (declared == null) {
             return SettingsPatch.stopMonitoring();
         }
-        Map<HostPort, @Nullable String> dataCentres = new HashMap<>();
-        declared.servers()
-                .forEach(server -> dataCentres.put(
-                        server, declared.placement().dataCentres().get(server)));
         List<HostPort> before = current == null ? List.of() : current.servers();
-        FailoverPolicy policy = declared.policy();
         return new SettingsPatch(
-                declared.kind().name().toLowerCase(Locale.ROOT),
                 declared.servers(),
                 before.stream()
                         .filter(server -> !declared.servers().contains(server))
                         .toList(),
-                dataCentres,
+                ClusterOptions.of(declared),
                 true,
-                policy.isAutomatic(),
-                policy.isAutoRebuild(),
-                policy.isStrict(),
-                Durations.text(Duration.ofMillis(policy.maxDataLossMillis())),
-                Durations.shortText(policy.timing().delayMillis()),
-                Durations.shortText(policy.timing().stallTimeoutMillis()),
-                Durations.shortText(policy.timing().cooldownMillis()),
-                policy.noPromote(),
-                declared.placement().preferred(),
-                declared.placement().isSameDcOnly(),
                 isForced);
     }
 }

@@ -8,12 +8,12 @@ import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Progress;
 import io.heliograph.daemon.cli.terminal.StreamingJson;
 import io.heliograph.daemon.cli.terminal.Table;
+import io.heliograph.daemon.json.InvalidField;
 import io.heliograph.daemon.text.SafeText;
 import java.io.PrintWriter;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -21,8 +21,6 @@ import picocli.CommandLine.Spec;
 
 /** Base class of commands that print text or JSON. */
 abstract class CliCommand implements Callable<Integer> {
-
-    private static final Pattern FIELD = Pattern.compile("the field ([a-zA-Z]+)");
 
     /** Options whose name is not that of their request field in kebab case. */
     private static final Map<String, String> OPTION_OF_FIELD = Map.of(
@@ -144,28 +142,21 @@ abstract class CliCommand implements Callable<Integer> {
 
     /** Prints the {@code warnings} of a response to standard error. */
     void printWarnings(JsonNode response) {
-        response.path("warnings")
-                .forEach(warning -> console().printNote("warning: " + withOptionNames(warning.asText())));
+        response.path("warnings").forEach(warning -> console().printNote("warning: " + warning.asText()));
     }
 
-    /**
-     * Replaces each "the field maxDataLoss" in a message of the server with this command's option or parameter for that
-     * field.
-     */
-    String withOptionNames(String message) {
-        return FIELD.matcher(message).replaceAll(match -> {
-            String field = match.group(1);
-            String name = OPTION_OF_FIELD.getOrDefault(
-                    field, field.replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT));
-            String label = name.toUpperCase(Locale.ROOT);
-            if (spec().findOption("--" + name) != null) {
-                return "--" + name;
-            }
-            return spec().positionalParameters().stream()
-                            .anyMatch(each -> each.paramLabel().equals(label))
-                    ? label
-                    : match.group();
-        });
+    /** The message of a failure, with this command's option or parameter instead of the invalid field. */
+    String withOptionName(CliException failure) {
+        JsonNode response = failure.response();
+        String field = response == null ? "" : response.path("field").asText();
+        String name = OPTION_OF_FIELD.getOrDefault(field, ClustersFile.key(field));
+        String label = name.toUpperCase(Locale.ROOT);
+        boolean isOption = spec().findOption("--" + name) != null;
+        return isOption
+                        || spec().positionalParameters().stream()
+                                .anyMatch(each -> each.paramLabel().equals(label))
+                ? failure.message().replace(InvalidField.subject(field), isOption ? "--" + name : label)
+                : failure.message();
     }
 
     void print(Table table) {

@@ -227,7 +227,8 @@ final class ClustersFile {
         }
     }
 
-    private static String key(String field) {
+    /** The name of a request field in kebab case. */
+    static String key(String field) {
         return CAPITAL.matcher(field).replaceAll("-$0").toLowerCase(Locale.ROOT);
     }
 
@@ -237,7 +238,7 @@ final class ClustersFile {
 
     /** The block of the file for a canonical declaration. */
     static ObjectNode block(JsonNode declaration) {
-        ObjectNode block = ApiClient.object();
+        ObjectNode block = declaration.<ObjectNode>deepCopy().retain("kind"); // it comes first
         declaration.properties().forEach(field -> block.set(key(field.getKey()), field.getValue()));
         JsonNode dataCentres = block.remove("data-centres");
         if (dataCentres != null) {

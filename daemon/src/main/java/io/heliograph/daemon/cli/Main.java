@@ -215,7 +215,7 @@ public final class Main extends ClientCommand {
         CliException known = explain(failure);
         if (command instanceof CliCommand cli) {
             cli.applyOutputFormat();
-            known = new CliException(known.exitCode(), cli.withOptionNames(known.message()), known.response());
+            known = new CliException(known.exitCode(), cli.withOptionName(known), known.response());
         }
         return console.fail(known);
     }

@@ -140,7 +140,7 @@ abstract class ReparentCommand extends WriteCommand {
                     + response.path("from").asText() + " -> "
                     + response.path("to").asText());
         } else {
-            withOptionNames(blocked(response)).lines().forEach(this::printLine);
+            blocked(response).lines().forEach(this::printLine);
         }
         long lost = response.path("lostTransactions").asLong();
         if (lost > 0 && !response.hasNonNull("dataLoss")) {

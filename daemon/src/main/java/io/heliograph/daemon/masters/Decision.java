@@ -25,7 +25,7 @@ public sealed interface Decision<T> {
 
     /** The request itself is wrong. */
     static <T> Decision<T> invalid(String message) {
-        return new Rejected<>(new WriteOutcome.Invalid(message));
+        return new Rejected<>(new WriteOutcome.Invalid(message, null));
     }
 
     /** Asks the next rule, unless this one has refused. */

@@ -132,8 +132,12 @@ public sealed interface WriteOutcome {
         return this instanceof Unknown unknown ? new Unknown(prefix + unknown.message()) : this;
     }
 
-    /** A value of the request is invalid, or contradicts another one; nothing was written. */
-    record Invalid(String message) implements Refusal {}
+    /**
+     * A value of the request is invalid, or contradicts another one; nothing was written.
+     *
+     * @param field the request's field that the message names; null for none
+     */
+    record Invalid(String message, @Nullable String field) implements Refusal {}
 
     /** The outcomes with which a rule refuses a request. */
     sealed interface Refusal extends WriteOutcome {

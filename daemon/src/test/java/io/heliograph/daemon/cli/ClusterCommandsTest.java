@@ -225,15 +225,14 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void when_the_server_names_request_fields_then_the_errors_are_a_list_that_names_the_options() {
+    void when_the_server_names_a_request_field_then_the_error_names_its_option() {
+        server.respond(400, json("{'detail':'the field maxDataLoss is short','field':'maxDataLoss'}"));
+        run("cluster configure a --max-data-loss 1s").expectFailure(ExitCodes.USAGE, "--max-data-loss is short");
+        server.respond(400, json("{'detail':'the field addServers is long','field':'addServers'}"));
+        run("cluster configure a --server db1:1").expectFailure(ExitCodes.USAGE, "--server is long");
         server.respond(
-                409,
-                json(
-                        "{'detail':'nothing changed','problems':['the field maxDataLoss is short','the field addServers is long']}"));
-        assertThat(run("cluster configure a --max-data-loss 1s").err().lines())
-                .containsExactly(
-                        "heliograph: nothing changed:", "  - --max-data-loss is short", "  - --server is long");
-        server.respond(400, json("{'detail':'the field master has no port, and the field other is unknown'}"));
+                400,
+                json("{'detail':'the field master has no port, and the field other is unknown','field':'master'}"));
         run("publish a db1").expectFailure(ExitCodes.USAGE, "MASTER has no port, and the field other is unknown");
     }
 

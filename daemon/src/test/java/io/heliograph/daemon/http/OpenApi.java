@@ -103,6 +103,11 @@ public final class OpenApi {
             JsonSchema schema =
                     SCHEMAS.computeIfAbsent(response.path("content").path(type).path("schema"), OpenApi::compile);
             JsonNode body = reply.json();
+            if (body.path("detail").asText().matches("(each value of )?the field .*")) {
+                assertThat(body.path("detail").asText())
+                        .as(description)
+                        .contains("the field " + body.path("field").asText("?"));
+            }
             // a schema that resolves its references on demand is not thread-safe
             synchronized (schema) {
                 assertThat(schema.validate(body)).as(description).isEmpty();

@@ -2,6 +2,7 @@ package io.heliograph.daemon.http.server;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.heliograph.daemon.json.InvalidField;
 import io.heliograph.daemon.json.JsonField;
 import io.heliograph.daemon.json.NotEmpty;
 import io.heliograph.daemon.json.Range;
@@ -33,11 +34,17 @@ final class BodyCheck {
                 throw HttpProblem.badRequest(subject + " has an unknown field " + name + "; known are " + names);
             }
         });
-        fields.forEach(field -> checkField(field, json.path(field.name())));
+        for (JsonField field : fields) {
+            try {
+                checkField(field, json.path(field.name()));
+            } catch (HttpProblem e) {
+                throw e.about(field.name());
+            }
+        }
     }
 
     private static void checkField(JsonField field, JsonNode value) {
-        String subject = "the field " + field.name();
+        String subject = InvalidField.subject(field.name());
         if (!value.isMissingNode() && field.component().isAnnotationPresent(NotEmpty.class)) {
             expect(value.isArray() && !value.isEmpty(), subject, "a list with values");
         }

@@ -2,6 +2,7 @@ package io.heliograph.daemon.http.server;
 
 import io.heliograph.daemon.auth.Caller;
 import io.heliograph.daemon.config.Durations;
+import io.heliograph.daemon.json.InvalidField;
 import io.heliograph.daemon.masters.Decision;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.kv.ErrorMessages;
@@ -12,6 +13,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Ends a request with a problem response. */
 public final class HttpProblem extends RuntimeException {
@@ -21,6 +23,7 @@ public final class HttpProblem extends RuntimeException {
     private final ProblemKind kind;
     private final transient List<String> problems;
     private final transient Map<String, String> headers;
+    private @Nullable String field;
 
     /**
      * @param detail what happened, one line
@@ -52,6 +55,12 @@ public final class HttpProblem extends RuntimeException {
         return new HttpProblem(ProblemKind.BAD_REQUEST, detail);
     }
 
+    /** Names the invalid field of the request, unless a nested field is named already. Returns this problem. */
+    public HttpProblem about(@Nullable String name) {
+        field = field == null ? name : field;
+        return this;
+    }
+
     /** A {@link ProblemKind#CONFLICT}. */
     public static HttpProblem conflict(String detail) {
         return new HttpProblem(ProblemKind.CONFLICT, detail);
@@ -76,7 +85,8 @@ public final class HttpProblem extends RuntimeException {
     public static <T> T require(Decision<T> decision) {
         return decision.orElseThrow(refusal -> refusal instanceof WriteOutcome.Refused refused
                 ? new HttpProblem(ProblemKind.CONFLICT, refused.message(), refused.problems())
-                : badRequest(refusal.message()));
+                : badRequest(refusal.message())
+                        .about(refusal instanceof WriteOutcome.Invalid invalid ? invalid.field() : null));
     }
 
     /** Unwraps the exception that a future adds. */
@@ -102,7 +112,7 @@ public final class HttpProblem extends RuntimeException {
         try {
             return value.get();
         } catch (IllegalArgumentException e) {
-            throw badRequest(prefix + e.getMessage());
+            throw badRequest(prefix + e.getMessage()).about(InvalidField.nameIn(e));
         }
     }
 
@@ -115,7 +125,8 @@ public final class HttpProblem extends RuntimeException {
     }
 
     ApiResponse response() {
-        ApiResponse problem = kind.response(String.valueOf(getMessage()), new ProblemKind.Causes(problems));
+        ApiResponse problem = kind.response(
+                String.valueOf(getMessage()), new ProblemKind.Causes(problems), new ProblemKind.Location(field));
         return new ApiResponse(problem.status(), problem.contentType(), problem.content(), headers);
     }
 }

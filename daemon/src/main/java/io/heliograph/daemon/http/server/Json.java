@@ -21,6 +21,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.POJONode;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import com.fasterxml.jackson.databind.util.TokenBuffer;
+import io.heliograph.daemon.json.InvalidField;
 import io.heliograph.daemon.json.JsonField;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
@@ -212,7 +213,8 @@ public final class Json {
             return MAPPER.treeToValue(json, type);
         } catch (JsonProcessingException e) {
             if (e.getCause() instanceof IllegalArgumentException invalid) {
-                throw HttpProblem.badRequest(String.valueOf(invalid.getMessage()));
+                throw HttpProblem.badRequest(String.valueOf(invalid.getMessage()))
+                        .about(InvalidField.nameIn(invalid));
             }
             throw new UncheckedIOException(e);
         }

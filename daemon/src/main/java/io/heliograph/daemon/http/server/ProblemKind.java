@@ -7,6 +7,7 @@ import io.heliograph.daemon.json.ResponseSchema;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Kinds of problem details (RFC 9457). {@code next} tells the client what to do and is the same for every response of a
@@ -77,6 +78,10 @@ public enum ProblemKind {
 
     @ResponseSchema("Problem")
     record Details(String type, String title, int status, String detail, String next) {}
+
+    /** @param field the field of the request that is invalid; null if the problem is about no single field */
+    @ResponseSchema(value = "Problem", isPart = true)
+    public record Location(@JsonInclude(Include.NON_NULL) @Nullable String field) {}
 
     /** @param problems one line for each cause of a problem */
     @ResponseSchema(value = "Problem", isPart = true)

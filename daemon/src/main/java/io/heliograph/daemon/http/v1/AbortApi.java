@@ -19,6 +19,7 @@ import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.json.InvalidField;
 import io.heliograph.daemon.json.Range;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
@@ -59,7 +60,7 @@ public record AbortApi(
             if ((expectedId == null) != (expectedPhase == null)) {
                 throw new IllegalArgumentException("the fields expectedId and expectedPhase must be given together");
             } else if (server != null && expectedId != null) {
-                throw new IllegalArgumentException("the field server cannot be combined with expectedId");
+                throw new InvalidField("server", "cannot be combined with expectedId");
             }
         }
 

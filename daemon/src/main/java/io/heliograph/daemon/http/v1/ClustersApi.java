@@ -162,7 +162,10 @@ public record ClustersApi(
     private CompletableFuture<ApiResponse> rename(ApiRequest request) {
         String alias = Fields.alias(request);
         String to = Json.body(request.body(), Rename.class).alias();
-        HttpProblem.checked("the field alias: ", to, Command::checkAlias);
+        Fields.valid("alias", ": ", () -> {
+            Command.checkAlias(to);
+            return to;
+        });
         // the router has checked only the current alias against the clusters of the token
         if (!request.caller().mayChange(to)) {
             throw HttpProblem.outsideClusters(request.caller(), ", not " + to);

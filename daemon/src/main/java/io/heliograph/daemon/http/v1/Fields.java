@@ -4,9 +4,11 @@ import io.heliograph.command.Command;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.json.InvalidField;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +25,16 @@ final class Fields {
     }
 
     static HostPort address(String field, String text) {
-        return HttpProblem.valid("the field " + field + ": ", () -> HostPort.parse(text));
+        return valid(field, ": ", () -> HostPort.parse(text));
+    }
+
+    /** As {@link HttpProblem#valid}. The message begins with the field and the separator. */
+    static <T> T valid(String field, String separator, Supplier<T> value) {
+        try {
+            return HttpProblem.valid(InvalidField.subject(field) + separator, value);
+        } catch (HttpProblem e) {
+            throw e.about(field);
+        }
     }
 
     /** Empty if the field is absent. */
@@ -64,6 +75,7 @@ final class Fields {
 
     /** The command line replaces "the field NAME" by the option that the user typed. */
     static HttpProblem invalid(String field, String problem) {
-        return HttpProblem.badRequest("the field " + field + " " + problem);
+        return HttpProblem.badRequest(InvalidField.subject(field) + " " + problem)
+                .about(field);
     }
 }

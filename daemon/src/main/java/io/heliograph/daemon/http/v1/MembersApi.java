@@ -152,6 +152,7 @@ public record MembersApi(LocalNode node, WriteService service, WriteHandler writ
         } catch (URISyntaxException e) {
             // rejected below
         }
-        throw HttpProblem.badRequest("the field http: '" + http + "' is not like http://host:port");
+        throw HttpProblem.badRequest("the field http: '" + http + "' is not like http://host:port")
+                .about("http");
     }
 }

@@ -5,7 +5,6 @@ import io.heliograph.command.Command;
 import io.heliograph.daemon.admin.Pauses;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
-import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -131,6 +130,6 @@ public record PausesApi(LocalNode node, WriteService service, WriteHandler write
     }
 
     private static Duration duration(String text) {
-        return HttpProblem.valid("the field for ", () -> Pauses.parseDuration(text));
+        return Fields.valid("for", " ", () -> Pauses.parseDuration(text));
     }
 }

@@ -143,8 +143,9 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
         return IGNORABLE.stream()
                 .filter(kind -> kind.text().equals(name))
                 .findFirst()
-                .orElseThrow(() -> HttpProblem.badRequest(
-                        "the field ignore names '" + name + "', which is not an ignorable blocker; valid names: "
+                .orElseThrow(() -> Fields.invalid(
+                        "ignore",
+                        "names '" + name + "', which is not an ignorable blocker; valid names: "
                                 + IGNORABLE.stream().map(Blocker.Kind::text).collect(Collectors.joining(", "))));
     }
 

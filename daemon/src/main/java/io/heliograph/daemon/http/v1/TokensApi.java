@@ -137,14 +137,18 @@ public final class TokensApi {
         String name = HttpProblem.checked("", body.name(), TokensFile::checkName);
         Role role = body.role();
         List<String> clusters = Fields.orEmpty(body.clusters());
-        HttpProblem.checked("the field clusters ", clusters, given -> Tokens.checkClusters(role, given));
+        Fields.valid("clusters", " ", () -> {
+            Tokens.checkClusters(role, clusters);
+            return clusters;
+        });
         long now = clock.millis();
         long expiresAt = Optional.ofNullable(body.expiresIn())
                 .map(text -> now
                         + Durations.parse(text)
                                 .filter(duration -> !duration.isZero())
-                                .orElseThrow(() ->
-                                        HttpProblem.badRequest("the field expiresIn: '" + text + "' " + Durations.HINT))
+                                .orElseThrow(() -> HttpProblem.badRequest(
+                                                "the field expiresIn: '" + text + "' " + Durations.HINT)
+                                        .about("expiresIn"))
                                 .toMillis())
                 .orElse(0L);
         inFiles(name).forEach((id, hash) -> {

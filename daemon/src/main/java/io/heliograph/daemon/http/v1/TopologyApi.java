@@ -4,8 +4,8 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.admin.ClusterOptions;
 import io.heliograph.daemon.admin.ReportedPromotion;
-import io.heliograph.daemon.admin.SettingsPatch;
 import io.heliograph.daemon.condition.Condition.Severity;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
@@ -135,7 +135,7 @@ public record TopologyApi(
     /** Needs the role admin, because the node logs in to the named servers. */
     private CompletableFuture<ApiResponse> discover(ApiRequest request) {
         Discover body = Json.body(request.body(), Discover.class);
-        Monitoring.Kind kind = HttpProblem.valid("", () -> SettingsPatch.parseKind(body.kind()));
+        Monitoring.Kind kind = HttpProblem.valid("", () -> ClusterOptions.parseKind(body.kind()));
         List<HostPort> from = Fields.orEmpty(body.servers());
         List<HostPort> monitored = Fields.orEmpty(body.monitored());
         List<HostPort> allowed = Fields.orEmpty(body.allowed());

@@ -953,6 +953,7 @@ components:
         status: { type: integer, minimum: 400, maximum: 599 }
         detail: { type: string, minLength: 1, description: What happened. }
         next: { type: string, minLength: 1, description: What to do next. }
+        field: { type: string, description: The field of the request that is invalid. }
         outcome: { enum: [refused, partial, unknown] }
         actual: { $ref: "#/components/schemas/HostPort" }
         problems: { description: "Errors in the configuration file, or the blockers of an operation.", type: array, items: { type: string } }

@@ -1,0 +1,260 @@
+package io.heliograph.daemon.admin;
+
+import static java.util.Objects.requireNonNullElse;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.heliograph.command.ClusterSettings;
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.FailoverPolicy.Timing;
+import io.heliograph.command.Monitoring;
+import io.heliograph.command.Placement;
+import io.heliograph.command.SemiSync;
+import io.heliograph.daemon.config.Durations;
+import io.heliograph.daemon.json.InvalidField;
+import io.heliograph.daemon.masters.Decision;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of a monitored cluster as an operator writes them, without the list of its servers. This is their only
+ * list in the API. A null option keeps its value in a {@link SettingsPatch}, and has its default in a
+ * {@link Declaration}. A time is a text such as {@code 30s}.
+ *
+ * @param dataCentres by server; a null value deletes a declaration
+ */
+@JsonInclude(JsonInclude.Include.NON_NULL)
+public record ClusterOptions(
+        @Nullable String kind,
+        @Nullable Map<HostPort, @Nullable String> dataCentres,
+        @Nullable Boolean autoFailover,
+        @Nullable Boolean autoRebuild,
+        @Nullable Boolean strict,
+        @Nullable String maxDataLoss,
+        @Nullable String failoverDelay,
+        @Nullable String stallTimeout,
+        @Nullable String cooldown,
+        @Nullable List<HostPort> noPromote,
+        @Nullable List<HostPort> prefer,
+        @Nullable Boolean sameDcOnly) {
+
+    static final ClusterOptions NONE = ofServers(null, null);
+
+    /** The nodes probe about once a second, and need a few probes to declare a master dead. */
+    private static final Duration MIN_DATA_LOSS = Duration.ofSeconds(3);
+
+    /** The nodes keep the master's GTID positions for one minute. */
+    private static final Duration MAX_DATA_LOSS = Duration.ofSeconds(50);
+
+    private static final Duration MAX_FAILOVER_DELAY = Duration.ofMinutes(10);
+    private static final Duration MAX_COOLDOWN = Duration.ofDays(30);
+
+    private static final Pattern DATA_CENTRE = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
+
+    /** Only the options that describe the servers. */
+    static ClusterOptions ofServers(@Nullable String kind, @Nullable Map<HostPort, @Nullable String> dataCentres) {
+        return new ClusterOptions(kind, dataCentres, null, null, null, null, null, null, null, null, null, null);
+    }
+
+    /** Every option, also those that have their default. */
+    static ClusterOptions of(ClusterSettings settings) {
+        Map<HostPort, @Nullable String> dataCentres = new HashMap<>();
+        settings.servers()
+                .forEach(server -> dataCentres.put(
+                        server, settings.placement().dataCentres().get(server)));
+        FailoverPolicy policy = settings.policy();
+        return new ClusterOptions(
+                settings.kind().name().toLowerCase(Locale.ROOT),
+                dataCentres,
+                policy.isAutomatic(),
+                policy.isAutoRebuild(),
+                policy.isStrict(),
+                Durations.text(Duration.ofMillis(policy.maxDataLossMillis())),
+                Durations.shortText(policy.timing().delayMillis()),
+                Durations.shortText(policy.timing().stallTimeoutMillis()),
+                Durations.shortText(policy.timing().cooldownMillis()),
+                policy.noPromote(),
+                settings.placement().preferred(),
+                settings.placement().isSameDcOnly());
+    }
+
+    static ClusterOptions withoutDefaults(ClusterSettings settings) {
+        ClusterOptions all = of(settings);
+        ClusterOptions defaults = of(new ClusterSettings(Monitoring.Kind.MYSQL, settings.servers()));
+        return new ClusterOptions(
+                unlessEqual(all.kind(), defaults.kind()),
+                unlessEqual(Declaration.dataCentresOf(settings), Map.of()),
+                unlessEqual(all.autoFailover(), defaults.autoFailover()),
+                unlessEqual(all.autoRebuild(), defaults.autoRebuild()),
+                unlessEqual(all.strict(), defaults.strict()),
+                unlessEqual(all.maxDataLoss(), defaults.maxDataLoss()),
+                unlessEqual(all.failoverDelay(), defaults.failoverDelay()),
+                unlessEqual(all.stallTimeout(), defaults.stallTimeout()),
+                unlessEqual(all.cooldown(), defaults.cooldown()),
+                unlessEqual(all.noPromote(), defaults.noPromote()),
+                unlessEqual(all.prefer(), defaults.prefer()),
+                unlessEqual(all.sameDcOnly(), defaults.sameDcOnly()));
+    }
+
+    private static <T> @Nullable T unlessEqual(@Nullable T value, @Nullable T byDefault) {
+        return Objects.equals(value, byDefault) ? null : value;
+    }
+
+    /**
+     * Parses the field {@code kind}, in upper or lower case.
+     *
+     * @param text null for the default, MySQL
+     * @throws IllegalArgumentException for an unknown kind
+     */
+    public static Monitoring.Kind parseKind(@Nullable String text) {
+        return switch (requireNonNullElse(text, "mysql").toLowerCase(Locale.ROOT)) {
+            case "mysql", "mariadb" -> Monitoring.Kind.MYSQL;
+            case "postgresql" -> Monitoring.Kind.POSTGRESQL;
+            default -> throw new InvalidField("kind", "should be mysql, mariadb or postgresql, not '" + text + "'");
+        };
+    }
+
+    /**
+     * @param current null for an unmonitored cluster
+     * @return a refusal if the resulting settings contradict each other
+     * @throws IllegalArgumentException if a value is invalid
+     */
+    Decision<ClusterSettings> applyTo(@Nullable ClusterSettings current, List<HostPort> servers) {
+        Monitoring.Kind nextKind = kind == null && current != null ? current.kind() : parseKind(kind);
+        FailoverPolicy policy = policy(current == null ? FailoverPolicy.NONE : current.policy(), servers);
+        if (policy.isAutomatic() && nextKind != Monitoring.Kind.MYSQL) {
+            return Decision.conflict("automatic failover supports only MySQL and MariaDB");
+        }
+        if (policy.isStrict() && policy.maxDataLossMillis() > 0) {
+            return Decision.invalid(
+                    "--strict needs semi-synchronous replication, and cannot be combined with a maximum data loss; add --no-strict or --max-data-loss none");
+        }
+        if (policy.isAutoRebuild() && !policy.isAutomatic()) {
+            return Decision.invalid(
+                    "--auto-rebuild needs automatic failover; add --auto-failover or --no-auto-rebuild");
+        }
+        if (policy.isAutoRebuild() && policy.maxDataLossMillis() > 0) {
+            return Decision.invalid(
+                    "--auto-rebuild cannot be combined with a maximum data loss, because it would erase acknowledged writes; add --no-auto-rebuild or --max-data-loss none");
+        }
+        Placement placement = placement(current == null ? Placement.NONE : current.placement(), servers);
+        return Decision.of(new ClusterSettings(nextKind, servers, policy, placement));
+    }
+
+    private FailoverPolicy policy(FailoverPolicy current, List<HostPort> servers) {
+        FailoverPolicy.Mode mode = Optional.ofNullable(autoFailover)
+                .map(isOn -> isOn ? FailoverPolicy.Mode.AUTOMATIC : FailoverPolicy.Mode.MANUAL)
+                .orElse(current.mode());
+        return new FailoverPolicy(
+                mode,
+                mode == FailoverPolicy.Mode.AUTOMATIC ? current.semiSync() : SemiSync.NONE,
+                requireNonNullElse(strict, current.isStrict()),
+                Optional.ofNullable(maxDataLoss)
+                        .map(ClusterOptions::maxDataLossMillis)
+                        .orElse(current.maxDataLossMillis()),
+                serverList("noPromote", noPromote, current.noPromote(), servers),
+                timing(current.timing()),
+                // turning automatic failover off, perhaps in an emergency, must not need a second option
+                requireNonNullElse(autoRebuild, current.isAutoRebuild() && mode == FailoverPolicy.Mode.AUTOMATIC));
+    }
+
+    private Timing timing(Timing current) {
+        long delay = Timing.DEFAULT.delayMillis();
+        long stall = Timing.DEFAULT.stallTimeoutMillis();
+        return new Timing(
+                millis("failoverDelay", failoverDelay, delay, delay, MAX_FAILOVER_DELAY)
+                        .orElse(current.delayMillis()),
+                millis("stallTimeout", stallTimeout, stall, stall, MAX_FAILOVER_DELAY)
+                        .orElse(current.stallTimeoutMillis()),
+                millis("cooldown", cooldown, Timing.DEFAULT.cooldownMillis(), 0, MAX_COOLDOWN)
+                        .orElse(current.cooldownMillis()));
+    }
+
+    /** The time in a field, which may also be {@code default}; empty if the field is absent. */
+    private static Optional<Long> millis(String field, @Nullable String given, long byDefault, long min, Duration max) {
+        return Optional.ofNullable(given)
+                .map(text -> text.equals("default")
+                        ? byDefault
+                        : Durations.parse(text)
+                                .map(Duration::toMillis)
+                                .filter(millis -> millis >= min && millis <= max.toMillis())
+                                .orElseThrow(() -> new InvalidField(
+                                        field,
+                                        "should be a time from " + Durations.shortText(min) + " to "
+                                                + Durations.shortText(max.toMillis())
+                                                + ", such as 30s, or default, not '" + text + "'")));
+    }
+
+    private static long maxDataLossMillis(String text) {
+        return Durations.parse(text.equals("none") ? "0s" : text)
+                .filter(loss ->
+                        loss.isZero() || (loss.compareTo(MIN_DATA_LOSS) >= 0 && loss.compareTo(MAX_DATA_LOSS) <= 0))
+                .orElseThrow(() -> new InvalidField(
+                        "maxDataLoss",
+                        "should be a time from " + Durations.text(MIN_DATA_LOSS) + " to "
+                                + Durations.text(MAX_DATA_LOSS) + ", such as 5s, or none, not '" + text + "'"))
+                .toMillis();
+    }
+
+    /** The list in the field, or else the current list without the removed servers. */
+    private static List<HostPort> serverList(
+            String field, @Nullable List<HostPort> given, List<HostPort> current, List<HostPort> servers) {
+        if (given != null) {
+            given.forEach(server -> checkMonitored(field, server, servers));
+        }
+        return requireNonNullElse(given, current).stream()
+                .filter(servers::contains)
+                .toList();
+    }
+
+    private static void checkMonitored(String field, HostPort server, List<HostPort> servers) {
+        if (!servers.contains(server)) {
+            throw new InvalidField(field, "names " + server + ", which is not a monitored server of the cluster");
+        }
+    }
+
+    private Placement placement(Placement current, List<HostPort> servers) {
+        Map<HostPort, String> merged = mergeDataCentres(current.dataCentres(), servers);
+        boolean isSameDcOnly = requireNonNullElse(sameDcOnly, current.isSameDcOnly());
+        List<String> undeclared = servers.stream()
+                .filter(server -> !merged.containsKey(server))
+                .map(HostPort::toString)
+                .toList();
+        if (isSameDcOnly && !undeclared.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "--same-dc-only needs the data centre of every server, but none is declared for "
+                            + String.join(", ", undeclared) + "; add, for example, --server " + undeclared.get(0)
+                            + "@dc1");
+        }
+        return new Placement(merged, serverList("prefer", prefer, current.preferred(), servers), isSameDcOnly);
+    }
+
+    /** Merges as RFC 7396 does: null deletes a declaration. */
+    private Map<HostPort, String> mergeDataCentres(Map<HostPort, String> current, List<HostPort> servers) {
+        Map<HostPort, String> merged = new HashMap<>(current);
+        merged.keySet().retainAll(servers);
+        if (dataCentres == null) {
+            return merged;
+        }
+        dataCentres.forEach((server, name) -> {
+            checkMonitored("dataCentres", server, servers);
+            if (name == null) {
+                merged.remove(server);
+            } else if (DATA_CENTRE.matcher(name).matches()) {
+                merged.put(server, name);
+            } else {
+                throw new IllegalArgumentException("the data centre of " + server
+                        + " should be 1 to 63 letters, digits, dots, underscores or hyphens, not \""
+                        + name.replaceAll("\\p{Cntrl}", "?") + "\"");
+            }
+        });
+        return merged;
+    }
+}

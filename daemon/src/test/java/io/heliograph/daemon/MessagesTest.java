@@ -38,7 +38,7 @@ class MessagesTest {
     private static final Path GOLDEN = Path.of("src", "test", "resources", "golden", "messages.txt");
     private static final Pattern LOG_CALL = Pattern.compile("LOG\\.(trace|debug|info|warn|error)|(context\\.)?log");
     private static final Pattern MESSAGE_TYPE =
-            Pattern.compile(".*(Exception|Problem|Refused|Invalid|Unavailable|Unknown|Uncertain)(<>)?");
+            Pattern.compile(".*(Exception|Problem|Refused|Invalid|InvalidField|Unavailable|Unknown|Uncertain)(<>)?");
     private static final Pattern FACTORY_CALL = Pattern.compile(
             "HttpProblem\\.(badRequest|conflict)|Decision\\.(invalid|conflict)|CliException\\.(usage|refused)");
     private static final Pattern WORDS = Pattern.compile("[a-z]+[,:]? [a-z{]");

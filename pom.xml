@@ -20,6 +20,9 @@
   <modules>
     <module>kv-adapters</module>
     <module>raft-fsm</module>
+    <module>daemon/core</module>
+    <module>daemon/failover</module>
+    <module>daemon/app</module>
     <module>daemon</module>
     <module>integration-tests</module>
   </modules>
@@ -28,6 +31,8 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-01T00:00:00Z</project.build.outputTimestamp>
+    <!-- The top of the repository. The modules inside daemon override it. -->
+    <project.root>${project.basedir}/..</project.root>
 
     <!-- Direct dependencies -->
     <atomix.version>3.1.12</atomix.version>
@@ -109,8 +114,24 @@
       </dependency>
       <dependency>
         <groupId>io.heliograph</groupId>
+        <artifactId>heliograph-core</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.heliograph</groupId>
+        <artifactId>heliograph-failover</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.heliograph</groupId>
+        <artifactId>heliograph-app</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.heliograph</groupId>
         <artifactId>heliograph-daemon</artifactId>
         <version>${project.version}</version>
+        <type>pom</type>
       </dependency>
 
       <dependency>
@@ -522,7 +543,7 @@
                 <compileSourceRoots>
                   <root>${project.build.testSourceDirectory}</root>
                   <!-- helpers of all modules; a jar of them would be missing in builds without tests -->
-                  <root>${project.basedir}/../integration-tests/src/shared/java</root>
+                  <root>${project.root}/integration-tests/src/shared/java</root>
                 </compileSourceRoots>
               </configuration>
             </execution>
@@ -651,7 +672,7 @@
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/(src/test/java|generated-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:InlineMeSuggester:OFF -Xep:StatementSwitchToExpressionSwitch:OFF</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/(src/(test|fixtures)/java|generated-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:InlineMeSuggester:OFF -Xep:StatementSwitchToExpressionSwitch:OFF</arg>
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
                 <arg>-J-XX:+UseSerialGC</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>

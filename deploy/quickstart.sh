@@ -79,7 +79,7 @@ cleanup() {
 
 is_stale() {
   [ -x "$program" ] || return 0
-  [ -n "$(find "$root/pom.xml" "$root"/{kv-adapters,raft-fsm,daemon}/{pom.xml,src/main} "$root"/deploy/{hooks,mariadb-helper} \
+  [ -n "$(find "$root/pom.xml" "$root"/{kv-adapters,raft-fsm,daemon{,/core,/failover,/app}}/{pom.xml,src/main} "$root"/deploy/{hooks,mariadb-helper} \
     -newer "$distribution/lib" -print -quit)" ]
 }
 

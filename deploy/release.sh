@@ -91,7 +91,7 @@ build() {
   git -c "safe.directory=$root" -C "$root" archive HEAD | tar -x -C "$1"
   local old
   old="$(sed -n 's:^  <version>\(.*\)</version>.*:\1:p' "$1/pom.xml" | head -n 1)"
-  sed -i "s:<version>$old</version>:<version>$version</version>:" "$1"/pom.xml "$1"/*/pom.xml
+  sed -i "s:<version>$old</version>:<version>$version</version>:" "$1"/pom.xml "$1"/{,daemon/}*/pom.xml
   (cd "$1" && mvn -B -ntp -q -P '!lint,man' -Dmaven.test.skip=true -pl daemon -am package)
 }
 

@@ -26,7 +26,7 @@ distribution_of() (
     trap 'rm -rf "$work"' EXIT
     export_commit "$1" "$work"
     version="$(sed -n 's:^  <version>\(.*\)</version>$:\1:p' "$work/pom.xml")"
-    sed -i "s:<version>$version</version>:<version>${version%-SNAPSHOT}-g$hash</version>:" "$work"/pom.xml "$work"/*/pom.xml
+    find "$work" -name pom.xml -exec sed -i "s:<version>$version</version>:<version>${version%-SNAPSHOT}-g$hash</version>:" {} +
     root="$work" maven -Dmaven.test.skip=true -pl daemon -am package
     mkdir -p "$here/target/former"
     mv "$work/daemon/target/heliograph" "$built" || fail "cannot move the distribution to $built"

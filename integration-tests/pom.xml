@@ -15,6 +15,7 @@
     <dependency>
       <groupId>io.heliograph</groupId>
       <artifactId>heliograph-daemon</artifactId>
+      <type>pom</type>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -120,7 +121,7 @@
             <configuration>
               <!-- The contract test needs the simulation's model of a database server. -->
               <compileSourceRoots combine.children="append">
-                <root>${project.basedir}/../daemon/src/test/java</root>
+                <root>${project.basedir}/../daemon/failover/src/test/java</root>
               </compileSourceRoots>
               <testIncludes>
                 <testInclude>io/heliograph/it/**/*.java</testInclude>

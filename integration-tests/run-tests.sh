@@ -319,7 +319,7 @@ run_one_test() {
   fi
 }
 
-rm -rf "$logs" "$root"/*/target/{surefire,failsafe}-reports
+rm -rf "$logs" "$root"/{,daemon/}*/target/{surefire,failsafe}-reports
 mkdir -p "$logs"
 command -v mvn >/dev/null 2>&1 || abort "the build did not start: mvn is not on the PATH"
 [ "$install" = no ] || "$here/install-servers.sh" "${servers[@]}" || abort "the build did not start: servers are missing"
@@ -345,7 +345,7 @@ read -r passed failed skipped < <(totals | awk '{ all += $1; failed += $2; skipp
   END { printf "%d %d %d\n", all - failed - skipped, failed, skipped }')
 
 echo
-find "$root"/*/target -path '*-reports/*.txt' -not -name '*-output.txt' -exec grep -qE '<<< (FAILURE|ERROR)!' {} \; -exec cat {} \;
+find "$root"/{,daemon/}*/target -path '*-reports/*.txt' -not -name '*-output.txt' -exec grep -qE '<<< (FAILURE|ERROR)!' {} \; -exec cat {} \;
 skip_reasons
 if [ "$maven_failed" = yes ]; then
   echo "Maven failed, so not every test ran: see above"

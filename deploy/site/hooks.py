@@ -18,7 +18,7 @@ ROOT = Path(__file__).resolve().parents[2]
 DOCS = ROOT / "docs"
 INDEX = DOCS / "README.md"
 RUNBOOKS = DOCS / "runbooks/README.md"
-WEB_PAGE = ROOT / "daemon/src/main/resources/io/heliograph/daemon/web"
+WEB_PAGE = ROOT / "daemon/app/src/main/resources/io/heliograph/daemon/web"
 
 # A file outside docs that a page links to becomes a page below this directory of the site.
 COPIES = "repository/"

@@ -51,6 +51,7 @@
     <dependencySet>
       <outputDirectory>lib</outputDirectory>
       <scope>runtime</scope>
+      <useProjectArtifact>false</useProjectArtifact>
       <excludes>
         <exclude>info.picocli:picocli</exclude>
         <exclude>org.xerial:sqlite-jdbc</exclude>

@@ -1,0 +1,438 @@
+package io.heliograph.daemon;
+
+import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.assignableTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.equivalentTo;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.name;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
+import static com.tngtech.archunit.core.domain.properties.HasOwner.Predicates.With.owner;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.Dependency;
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import com.tngtech.archunit.core.importer.ImportOption;
+import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import io.heliograph.daemon.db.Flavor;
+import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.node.ProcessFailStop;
+import io.heliograph.net.HostPort;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.random.RandomGenerator;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Enforces the dependencies between packages that {@code docs/design/architecture.md} documents, in all modules. */
+class ArchitectureTest {
+
+    private static final String ROOT = "io.heliograph.";
+    private static final String DAEMON = ROOT + "daemon";
+    private static final String HA = DAEMON + ".ha";
+
+    /** The packages of the controller that decide, lowest first. */
+    private static final List<String> RULES =
+            List.of("topology", "detect", "plan", "rebuild", "roles", "reparent", "status");
+
+    /** The packages of the controller that run without a clock, threads or I/O, lowest first. */
+    private static final List<String> CORE = Stream.of(List.of("model", "explain"), RULES, List.of("control"))
+            .flatMap(List::stream)
+            .toList();
+
+    private static final String[] CLIENT_LIBRARIES = {
+        "com.orbitz..",
+        "retrofit2..",
+        "org.apache.curator..",
+        "org.apache.zookeeper..",
+        "java.sql..",
+        "javax.sql..",
+        "com.zaxxer..",
+        "org.sqlite..",
+        "org.mariadb..",
+        "org.postgresql..",
+        "io.etcd..",
+        "io.grpc..",
+        "io.fabric8.."
+    };
+    private static final String[] ADAPTERS = {
+        ROOT + "kv.consul..", ROOT + "kv.zookeeper..", ROOT + "kv.jdbc..", ROOT + "kv.etcd..", ROOT + "kv.kubernetes.."
+    };
+    private static final Pattern ROW = Pattern.compile("\\| `([a-z0-9.]+)` \\| [^|]+ \\| ([^|]+) \\|");
+    private static final Pattern LINK = Pattern.compile("\\]\\(([^)#:]+)\\)");
+    private static final Pattern NAME = Pattern.compile("`([a-z0-9.]+)`");
+
+    private static JavaClasses classes = new ClassFileImporter().importClasses();
+
+    @BeforeAll
+    static void importMainClasses() {
+        classes = new ClassFileImporter()
+                .withImportOption(new ImportOption.DoNotIncludeTests())
+                .importPackages("io.heliograph");
+    }
+
+    private static GivenClassesConjunction in(String... packages) {
+        return noClasses().that().resideInAnyPackage(packages);
+    }
+
+    private static GivenClassesConjunction inController(List<String> packages) {
+        return in(packages.stream().map(name -> HA + "." + name).toArray(String[]::new));
+    }
+
+    private static List<Path> sourcesOf(List<String> packages) throws IOException {
+        try (Stream<Path> files =
+                Files.walk(Path.of("../failover/src/main/java").resolve(HA.replace('.', '/')))) {
+            return files.filter(file ->
+                            packages.contains(file.getParent().getFileName().toString()))
+                    .toList();
+        }
+    }
+
+    private static void hold(ArchRule rule) {
+        rule.check(classes);
+    }
+
+    @Test
+    void when_a_package_uses_others_then_they_are_those_that_the_architecture_page_lists() throws IOException {
+        Map<String, Set<String>> used = new TreeMap<>();
+        for (JavaClass type : classes) {
+            Set<String> targets = used.computeIfAbsent(type.getPackageName(), name -> new TreeSet<>());
+            type.getDirectDependenciesFromSelf().stream()
+                    .map(Dependency::getTargetClass)
+                    .map(JavaClass::getPackageName)
+                    .filter(name -> name.startsWith(ROOT) && !name.equals(type.getPackageName()))
+                    .forEach(targets::add);
+        }
+        used.remove(DAEMON); // wires all others
+
+        Map<String, Set<String>> documented = documented();
+        assertThat(documented.keySet()).isEqualTo(used.keySet());
+        used.forEach((name, targets) -> assertThat(documented.get(name))
+                .as("packages that %s uses", name)
+                .isEqualTo(targets));
+    }
+
+    private static Map<String, Set<String>> documented() throws IOException {
+        Map<String, Set<String>> documented = new TreeMap<>();
+        ROW.matcher(Files.readString(Path.of("../..", "docs", "design", "architecture.md")))
+                .results()
+                .forEach(row -> documented.put(ROOT + row.group(1), names(row.group(2))));
+        assertThat(documented).containsKey(DAEMON);
+        documented.remove(DAEMON);
+        return documented;
+    }
+
+    @Test
+    void when_the_architecture_page_links_to_a_file_then_it_exists() throws IOException {
+        Path docs = Path.of("../..", "docs", "design");
+        assertThat(LINK.matcher(Files.readString(docs.resolve("architecture.md")))
+                        .results())
+                .hasSizeGreaterThan(20)
+                .allSatisfy(link -> assertThat(docs.resolve(link.group(1))).exists());
+    }
+
+    private static Set<String> names(String cell) {
+        return NAME.matcher(cell)
+                .results()
+                .map((MatchResult name) -> ROOT + name.group(1))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    @Test
+    void when_packages_depend_on_each_other_then_they_form_no_cycle() {
+        hold(slices().assignedFrom(new EachPackage()).should().beFreeOfCycles());
+    }
+
+    private static final class EachPackage implements SliceAssignment {
+
+        @Override
+        public SliceIdentifier getIdentifierOf(JavaClass type) {
+            return type.getPackageName().startsWith(ROOT)
+                    ? SliceIdentifier.of(type.getPackageName())
+                    : SliceIdentifier.ignore();
+        }
+
+        @Override
+        public String getDescription() {
+            return "packages";
+        }
+    }
+
+    @Test
+    void when_atomix_is_used_then_only_by_its_package() {
+        hold(noClasses()
+                .that(not(resideInAPackage(ROOT + "raft.atomix..")))
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("io.atomix.."));
+    }
+
+    @Test
+    void when_a_client_library_is_used_then_only_by_its_store_adapter() {
+        hold(noClasses()
+                .that(not(resideInAnyPackage(ADAPTERS)))
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(CLIENT_LIBRARIES));
+        hold(noClasses()
+                .that(not(resideInAnyPackage(ROOT + "kv.consul..", DAEMON + ".cli.client", DAEMON + ".notify")))
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("okhttp3.."));
+    }
+
+    @Test
+    void when_the_configuration_uses_an_adapter_then_only_its_settings() {
+        hold(in(DAEMON + ".config")
+                .should()
+                .dependOnClassesThat(resideInAnyPackage(ADAPTERS)
+                        .and(not(DescribedPredicate.describe(
+                                "settings", type -> type.getName().matches(".*Settings(\\$\\w+)?"))))));
+    }
+
+    @Test
+    void when_commands_are_applied_then_without_clock_randomness_threads_and_files() {
+        GivenClassesConjunction deterministic =
+                in(ROOT + "command..", ROOT + "fsm..").or().areAssignableTo(HostPort.class);
+        hold(deterministic
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        "java.time..", "java.nio.file..", "java.nio.channels..", "java.net..", "org.slf4j.."));
+        holdDeterministic(deterministic);
+    }
+
+    /** Another version may word these differently, or have other defaults, and must still compute the same state. */
+    @Test
+    void when_commands_are_applied_then_without_sentences_and_default_settings() throws IOException {
+        hold(in(ROOT + "fsm")
+                .should()
+                .accessTargetWhere(JavaAccess.Predicates.target(
+                        nameMatching("text|message|explanation|cooldownAfterAbortMillis|DEFAULT"))));
+        Pattern twoWords = Pattern.compile("^[^\"*/]*\"[^\"]*[a-z] [a-z]");
+        try (Stream<Path> files = Files.walk(Path.of("../..", "raft-fsm", "src", "main", "java"))) {
+            assertThat(files)
+                    .filteredOn(
+                            file -> file.getFileName()
+                                    .toString()
+                                    .matches(
+                                            "(\\w+Commands|Publisher|Results|(Role|Server|Master)State|Reparent|Rebuild)\\.java"))
+                    .hasSizeGreaterThan(10)
+                    .allSatisfy(file -> assertThat(Files.readString(file)
+                                    .replaceAll("(?s)throw new .*?\\);", "")
+                                    .lines())
+                            .noneMatch(twoWords.asPredicate()));
+        }
+    }
+
+    @Test
+    void when_the_controller_steps_then_without_clock_randomness_threads_and_files() {
+        GivenClassesConjunction core = inController(CORE);
+        holdDeterministic(core);
+        hold(core.should()
+                .dependOnClassesThat(resideInAnyPackage(
+                                "java.util.concurrent..", "java.nio..", "java.net..", "io.netty..", "org.slf4j")
+                        .or(assignableTo(InstantSource.class))));
+        hold(core.should().callMethodWhere(target(name("now")).and(target(owner(resideInAPackage("java.time"))))));
+        hold(core.should().callMethodWhere(target(nameMatching("wait|parallel|parallelStream"))));
+    }
+
+    /** The table on the architecture page says what the packages use; this says what they may use. */
+    @Test
+    void when_a_layer_of_the_controller_uses_another_then_only_a_lower_one() {
+        List<String> layers = Stream.concat(
+                        Stream.of(DAEMON + ".condition", DAEMON + ".db"),
+                        CORE.stream().map(name -> HA + "." + name))
+                .toList();
+        for (int i = 0; i < layers.size(); i++) {
+            hold(in(layers.get(i))
+                    .should()
+                    .dependOnClassesThat(resideInAnyPackage(DAEMON + "..", ROOT + "raft..")
+                            .and(not(resideInAnyPackage(layers.subList(0, i + 1).toArray(String[]::new))))));
+        }
+        hold(in(DAEMON + ".db..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(HA + "..", ROOT + "fsm..", ROOT + "raft.."));
+    }
+
+    @Test
+    void when_a_rule_asks_who_may_be_promoted_then_it_asks_candidates() {
+        hold(inController(CORE.subList(CORE.indexOf("topology"), CORE.size()))
+                .and()
+                .haveNameNotMatching(".*\\.Candidates(\\$.*)?")
+                .should()
+                .callMethodWhere(target(
+                        nameMatching("isPromotable|promotionBlockers|preventsPromotion|noPromote|isSameDcOnly"))));
+    }
+
+    @Test
+    void when_mariadb_and_mysql_differ_then_only_the_flavor_knows_the_product() throws IOException {
+        hold(noClasses()
+                .that()
+                .haveNameNotMatching(".*\\.db\\.(MariaDb|MySql)?Flavor")
+                .should()
+                .dependOnClassesThat()
+                .haveNameMatching(".*\\.db\\.(MariaDb|MySql)Flavor"));
+        hold(noClasses()
+                .that()
+                .haveNameNotMatching(".*\\.(db\\.Flavor|db\\.client\\.MySqlConnection|ha\\.runtime\\.RebuildHooks)")
+                .should()
+                .callMethod(Flavor.class, "product"));
+        Pattern productTest = Pattern.compile("\\b(is|of)MariaDb\\b|\"MariaDB\"");
+        try (Stream<Path> files =
+                Stream.concat(Files.walk(Path.of("../failover/src/main/java")), Files.walk(Path.of("src/main/java")))) {
+            assertThat(files.filter(Files::isRegularFile))
+                    .filteredOn(file ->
+                            productTest.matcher(contentOf(file.toFile())).find())
+                    .extracting(file -> file.getFileName().toString())
+                    .containsExactlyInAnyOrder("Flavor.java", "MariaDbFlavor.java", "GtidSet.java");
+        }
+    }
+
+    @Test
+    void when_the_controller_offers_a_command_then_only_its_explain_package_spells_it() throws IOException {
+        Pattern commandLine = Pattern.compile("\"[^\"]*\\b(heliograph [a-z]|mysql -|psql -)");
+        for (Path file :
+                sourcesOf(CORE.stream().filter(name -> !name.equals("explain")).toList())) {
+            assertThat(Files.readAllLines(file)).as("%s", file).noneMatch(commandLine.asPredicate());
+        }
+    }
+
+    @Test
+    void when_a_rule_explains_its_decision_then_only_the_explain_package_has_the_sentence() throws IOException {
+        Pattern twoWords = Pattern.compile("^[^\"*/]*(\"[^\"]*\"[^\"]*)*\"[^\"]*[a-z] [a-z][^\"]*\"");
+        for (Path file : sourcesOf(RULES)) {
+            assertThat(Files.readAllLines(file)).as("%s", file).noneMatch(twoWords.asPredicate());
+        }
+    }
+
+    /**
+     * Decisions travel as types. A message may be empty, or equal to the last one, but nothing depends on what it says.
+     */
+    @Test
+    void when_the_controller_decides_then_it_searches_no_text() {
+        GivenClassesConjunction deciding = inController(CORE)
+                .and()
+                .haveNameNotMatching(".*\\.control\\.Context"); // looks for this project in a stack trace
+        hold(deciding.should()
+                .callMethodWhere(target(owner(equivalentTo(String.class)))
+                        .and(target(nameMatching(
+                                "contains|startsWith|endsWith|matches|indexOf|lastIndexOf|regionMatches|split")))));
+        hold(deciding.should()
+                .callMethodWhere(
+                        target(owner(equivalentTo(Pattern.class))).and(target(nameMatching("compile|matches")))));
+    }
+
+    private static void holdDeterministic(GivenClassesConjunction deterministic) {
+        hold(deterministic
+                .should()
+                .dependOnClassesThat(equivalentTo(Random.class)
+                        .or(equivalentTo(SplittableRandom.class))
+                        .or(equivalentTo(ThreadLocalRandom.class))
+                        .or(equivalentTo(RandomGenerator.class))
+                        .or(equivalentTo(java.util.UUID.class))
+                        .or(equivalentTo(java.util.Date.class))
+                        .or(equivalentTo(Thread.class))
+                        .or(equivalentTo(java.io.File.class))));
+        hold(deterministic.should().callMethod(System.class, "currentTimeMillis"));
+        hold(deterministic.should().callMethod(System.class, "nanoTime"));
+        hold(deterministic.should().callMethod(System.class, "getenv", String.class));
+        hold(deterministic.should().callMethod(System.class, "getProperty", String.class));
+        hold(deterministic.should().callMethod(System.class, "identityHashCode", Object.class));
+        hold(deterministic.should().callMethod(Math.class, "random"));
+    }
+
+    @Test
+    void when_the_command_line_talks_to_a_server_then_without_jetty() {
+        hold(in(DAEMON + ".cli..").should().dependOnClassesThat().resideInAPackage("org.eclipse.jetty.."));
+    }
+
+    @Test
+    void when_a_handler_reads_or_writes_json_then_through_records() {
+        GivenClassesConjunction handlers =
+                in(DAEMON + ".http.v1", DAEMON + ".http.write", DAEMON + ".admin", DAEMON + ".health");
+        hold(handlers.should().dependOnClassesThat().resideInAnyPackage("com.fasterxml.jackson.databind.."));
+        hold(handlers.should()
+                .callMethodWhere(
+                        target(owner(equivalentTo(Json.class))).and(target(nameMatching("object|array|list|tree")))));
+    }
+
+    @Test
+    void when_the_delivery_package_is_checked_then_it_uses_no_http_and_no_json() {
+        hold(in(DAEMON + ".delivery..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage("org.eclipse.jetty..", "com.fasterxml.."));
+    }
+
+    @Test
+    void when_text_is_printed_then_by_the_command_line_or_by_a_node_that_stops_itself() {
+        hold(noClasses()
+                .that(not(resideInAPackage(DAEMON + ".cli..")))
+                .and(not(equivalentTo(ProcessFailStop.class)))
+                .should()
+                .accessField(System.class, "out")
+                .orShould()
+                .accessField(System.class, "err"));
+    }
+
+    /** The formatter leaves Javadoc alone. */
+    @Test
+    void when_a_comment_is_long_then_it_wraps_at_the_width_of_the_formatter() throws IOException {
+        Pattern longComment = Pattern.compile("^(?=.{121})\\s*(/?\\*|//)");
+        for (String module : List.of(
+                "daemon/core",
+                "daemon",
+                "daemon/failover",
+                "daemon/app",
+                "raft-fsm",
+                "kv-adapters",
+                "integration-tests")) {
+            try (Stream<Path> files = Files.walk(Path.of("../..", module, "src"))) {
+                for (Path file :
+                        files.filter(each -> each.toString().endsWith(".java")).toList()) {
+                    assertThat(Files.readAllLines(file)).as("%s", file).noneMatch(longComment.asPredicate());
+                }
+            }
+        }
+    }
+
+    /** The page shows text from database servers and stores. */
+    @Test
+    void when_the_page_shows_text_then_no_script_parses_it_as_html() throws IOException {
+        try (Stream<Path> files = Files.walk(Path.of("src", "main", "resources"))) {
+            assertThat(files.filter(file -> file.toString().endsWith(".js")))
+                    .isNotEmpty()
+                    .allSatisfy(
+                            file -> assertThat(contentOf(file.toFile()))
+                                    .doesNotContainPattern(
+                                            "(inner|outer|Adjacent|set)HTML|document\\.write|DOMParser|ContextualFragment|srcdoc"));
+        }
+    }
+}

@@ -140,11 +140,13 @@ final class Publisher {
         Tenure.FormerMaster former = now.desired()
                 .get(head)
                 // a plain entry has only one key
-                .filter(set ->
-                        !set.isDeletion() && !set.isBlank() && set.entries().size() > 1)
+                .filter(set -> set.keys().size() > 1)
                 .map(set -> new Tenure.FormerMaster(
-                        HostPort.parse(set.entries().get(0).value()), set.revision(), decidedAt))
-                .filter(each -> !each.address().equals(master))
+                        set.isDeletion() || set.isBlank()
+                                ? master
+                                : HostPort.parse(set.entries().get(0).value()),
+                        set.revision(),
+                        decidedAt))
                 .orElse(null);
         return new Tenure(revision, former, null);
     }

@@ -20,6 +20,8 @@ public record Tenure(Revision since, @Nullable FormerMaster former, @Nullable Re
     /**
      * The previous master.
      *
+     * @param address equals the current master if the alias is registered again, and its last keys named no other
+     *     server. A store that has missed those keys can name any earlier master
      * @param since the revision that first published it
      * @param replacedAt time on the proposing node, in milliseconds since 1970
      */

@@ -183,7 +183,7 @@ final class NamedMasters {
                 return named(State.CURRENT, master, evidenceOfRead, null);
             } else if (isEmpty && read == null) {
                 return named(State.NONE, null, evidenceOfHeld, null);
-            } else if (former != null && cluster.tenure().since().isNewerThan(held)) {
+            } else if (former != null && mayHaveMissedChange(former)) {
                 return afterMissedChange(former);
             } else if (read != null && !read.equals(cluster.master().address())) {
                 return named(wasMaster(read) ? State.OLD : State.PENDING, read, evidenceOfRead, null);
@@ -191,6 +191,11 @@ final class NamedMasters {
             return cluster.tenure().since().isNewerThan(held)
                     ? named(State.PENDING, null, Evidence.UNKNOWN, null)
                     : named(State.CURRENT, master, evidenceOfHeld, null);
+        }
+
+        private boolean mayHaveMissedChange(Tenure.FormerMaster former) {
+            boolean isRegisteredAgain = former.address().equals(cluster.master().address());
+            return (isRegisteredAgain ? former.since() : cluster.tenure().since()).isNewerThan(held);
         }
 
         private NamedMaster afterMissedChange(Tenure.FormerMaster former) {

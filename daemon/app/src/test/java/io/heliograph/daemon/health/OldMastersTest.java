@@ -357,4 +357,28 @@ class OldMastersTest {
 
         expectNamed("OLD db1:3306 LAST_KNOWN");
     }
+
+    @Test
+    void when_a_cluster_is_registered_again_then_only_a_store_that_has_missed_a_change_is_stale() {
+        trio.dc3.log.close();
+        trio.dc1.commit(new Command.RemoveCluster("orders"));
+        trio.setMaster("orders", "db1:3306");
+        expectProblems("WARNING dc3 node-down");
+
+        trio.setMaster("orders", "db2:3306");
+        trio.dc1.commit(new Command.RemoveCluster("orders"));
+        trio.setMaster("orders", "db2:3306");
+
+        expectNamed("OLD db1:3306 LAST_KNOWN");
+    }
+
+    @Test
+    void when_a_store_misses_the_deletion_of_a_cluster_then_it_is_stale_for_the_next_one_with_that_alias() {
+        trio.dc3.log.close();
+        trio.dc1.commit(new Command.DeleteCluster("orders"));
+
+        trio.setMaster("orders", "db2:3306");
+
+        expectNamed("OLD null UNKNOWN");
+    }
 }

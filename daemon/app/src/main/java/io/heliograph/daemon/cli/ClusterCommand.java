@@ -68,12 +68,15 @@ final class ClusterCommand {
             if (cluster.path("waiting").asBoolean()) {
                 return "waits for its first publish";
             }
-            String name = cluster.path("condition").asText("none");
-            int more = cluster.path("conditions").size() - 1;
-            String condition = name.equals("none")
-                    ? ""
-                    : name + (more > 0 ? " (and " + more + " more)" : "") + ": "
-                            + cluster.path("message").asText();
+            JsonNode worst = cluster.at("/problems/0");
+            // a condition that is no problem, such as that of a standby cluster, is shown if there is nothing worse
+            String name = worst.path("name").asText(cluster.path("condition").asText("none"));
+            String message = worst.isMissingNode()
+                    ? cluster.path("message").asText()
+                    : String.join("; ", ApiClient.strings(worst.path("facts")));
+            int more = cluster.path("problems").size() - 1;
+            String condition =
+                    name.equals("none") ? "" : name + (more > 0 ? " (and " + more + " more)" : "") + ": " + message;
             String withdrawal = cluster.path("withdrawn").asBoolean() ? "master is withdrawn" : "";
             withdrawal += cluster.path("blank").asBoolean() ? ", and its keys are empty" : "";
             return condition + (condition.isEmpty() || withdrawal.isEmpty() ? "" : "; ") + withdrawal;

@@ -151,6 +151,12 @@ class ClusterCommandsTest {
     }
 
     @Test
+    void when_an_unmonitored_cluster_has_problems_then_the_list_names_the_worst() {
+        server.respond(200, json("[{'alias':'c','problems':[{'name':'old-master','facts':['dc3 names db1']},{}]}]"));
+        assertThat(run("cluster list").out()).contains("old-master (and 1 more): dc3 names db1");
+    }
+
+    @Test
     void when_a_failover_has_chosen_no_candidate_yet_then_none_is_shown() {
         String operation = "'lastOperation':{'kind':'failover','from':'db2:1','to':'db2:1','phase':'demoting'}";
         server.respond(200, json("{'master':'db2:1'," + operation + "," + MONITORING + "}"));

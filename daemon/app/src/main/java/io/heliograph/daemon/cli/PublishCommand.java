@@ -39,9 +39,9 @@ final class PublishCommand extends WriteCommand {
     @Option(
             names = "--generation",
             paramLabel = "N",
-            description = "Your failover tool's sequence number for this promotion. The command fails if a master"
-                    + " with a higher number has been published, so that a late call cannot undo a newer"
-                    + " promotion.")
+            description = "Your failover tool's sequence number for this promotion. The command fails if a higher"
+                    + " number has been published, or the same number with another master. So a late call"
+                    + " cannot undo a newer promotion.")
     @Nullable
     Long generation;
 

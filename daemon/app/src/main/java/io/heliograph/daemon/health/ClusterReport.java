@@ -125,8 +125,9 @@ public record ClusterReport(
                         + alias + ", which also ends a cooldown.");
         return ActiveCondition.of(
                         Condition.PUBLISH_REJECTED,
-                        (publish.by().isEmpty() ? "a caller" : "the caller " + publish.by()) + " tried to publish "
-                                + publish.master() + ", but its generation " + publish.generation() + " was too old",
+                        "a caller" + (publish.by().isEmpty() ? "" : " (" + publish.by() + ")") + " tried to publish "
+                                + publish.master() + ", but its generation " + publish.generation()
+                                + " was not newer than that of the published master",
                         remedy)
                 .withSince(Instant.ofEpochMilli(publish.decidedAt()));
     }

@@ -5,13 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.daemon.cli.terminal.CliEnvironment;
 import io.heliograph.daemon.cli.terminal.Console;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.Writer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -124,5 +128,26 @@ class HelpTest {
             """)
     void when_a_word_is_mistyped_then_the_error_suggests_the_right_one(String line, String suggestion) {
         Run.of(line.split(" ")).expectFailure(ExitCodes.USAGE, suggestion);
+    }
+
+    @Test
+    void when_the_documentation_names_a_command_then_it_exists() throws IOException {
+        // the start script handles warm-up
+        Pattern command = Pattern.compile("(?m)(?:^|`)heliograph (?!warm-up)([a-z][a-z-]*)(?: ([a-z][a-z-]*))?");
+        Map<String, CommandLine> known = root().getSubcommands();
+        try (Stream<Path> files = Files.walk(Path.of("../../docs"))) {
+            assertThat(files.filter(file -> file.toString().endsWith(".md")))
+                    .isNotEmpty()
+                    .allSatisfy(page -> command.matcher(Files.readString(page))
+                            .results()
+                            .forEach(use -> {
+                                assertThat(known.keySet()).contains(use.group(1));
+                                Set<String> verbs =
+                                        known.get(use.group(1)).getSubcommands().keySet();
+                                if (use.group(2) != null && !verbs.isEmpty()) {
+                                    assertThat(verbs).contains(use.group(2));
+                                }
+                            }));
+        }
     }
 }

@@ -2,11 +2,12 @@
 # Runs one suite of tests, and says how many passed.
 #
 #   integration-tests/run-tests.sh [SUITE] [--test CLASS[#METHOD]] [--seed N] [--histories N] [--lint] [--no-install] [--no-build]
-#                                  [-DNAME=VALUE...]
+#                                  [--module M] [-DNAME=VALUE...]
 #
 #   SUITE          quick (the default): the first tier; ci: what .ci/run adds to it; ha, raft, stores, interfaces or
 #                  current-servers: the JUnit tests of that part of .ci/nightly. CONTRIBUTING.md says what each contains
 #   --test T       run only this class or method, whatever its suite; SUITE still chooses the servers it may use, and the defaults below
+#   --module M     run only the unit tests of the suite in this module: kv-adapters, raft-fsm, core, failover or app
 #   --seed N       seed of the fuzzers and of each simulation's first history; 0 in quick and ci, otherwise random, and printed.
 #                  A jqwik property draws its own seed, and prints it when it fails
 #   --histories N  number of histories of each simulation; by default a few in quick and ci, and otherwise thousands
@@ -24,6 +25,7 @@ root="$(dirname "$here")"
 logs="$here/target/logs"
 suite=
 only=
+module=
 seed=
 histories=
 lint=no
@@ -37,9 +39,10 @@ usage_error() {
 }
 
 while [ $# -gt 0 ]; do
-  case "$1" in --test | --seed | --histories) [ -n "${2:-}" ] || usage_error "$1 needs a value" ;; esac
+  case "$1" in --test | --module | --seed | --histories) [ -n "${2:-}" ] || usage_error "$1 needs a value" ;; esac
   case "$1" in
     --test) only="$2" && shift ;;
+    --module) module="$2" && shift ;;
     --seed) seed="$2" && shift ;;
     --histories) histories="$2" && shift ;;
     --lint) lint=yes ;;
@@ -60,6 +63,8 @@ while [ $# -gt 0 ]; do
 done
 [[ "$seed" =~ ^[0-9]{0,18}$ ]] || usage_error "--seed must be a number, not '$seed'"
 [[ "$histories" =~ ^([1-9][0-9]{0,8})?$ ]] || usage_error "--histories must be a positive number, not '$histories'"
+[[ "$module" =~ ^(kv-adapters|raft-fsm|core|failover|app)?$ ]] || usage_error "unknown module '$module'"
+[ -z "$module" ] || [ -z "$only" ] || usage_error "--module excludes --test"
 [ "$lint$build" != yesno ] || usage_error "--lint excludes --no-build"
 
 # A tag names the suite of a test, and the earlier tier wins. Without such a tag, a unit test is in quick and an integration test in
@@ -310,6 +315,14 @@ tests_without_raft_groups() {
   return "$status"
 }
 
+# Maven finds the modules that this one uses only if they take part in the run, so the classes are selected by name.
+run_one_module() {
+  local classes
+  classes="$(find "$root"/{,daemon/}"$module/src/test/java" -name '*Test.java' 2>/dev/null | sed 's:.*/src/test/java/::' | paste -sd , -)"
+  lane unit_tests "unit tests" "$unit_tags" "$cores" -pl ":heliograph-$module" -am "-Dtest=$classes" \
+    ${simulation_options[@]+"${simulation_options[@]}"}
+}
+
 run_one_test() {
   if [[ "$only" =~ IT($|[#$]) ]]; then
     package
@@ -334,6 +347,8 @@ compile
 trap 'stop_lanes; maven_failed=yes; repeat_commands >"$logs/repeat"; exit 130' INT TERM HUP
 if [ -n "$only" ]; then
   run_one_test
+elif [ -n "$module" ]; then
+  run_one_module
 elif [ "$suite" = quick ]; then
   run_first_tier
 else

@@ -345,7 +345,12 @@ class DurabilityScenarioTest extends Scenario {
     void when_replicas_have_long_followed_a_master_that_lost_commits_then_its_measured_loss_is_not_exact(
             String version) {
         startAfterFailover(Setup.semiSync(version, 4));
-        loseCommitsEverywhere();
+        stopFlushing(db2);
+        survivors.forEach(SimServer::kill);
+        sim.run(3_000);
+        // db4 keeps commits that db2 has lost, so db2 does not rejoin
+        survivors.forEach(each -> each.truncate(each == last ? 10 : 30));
+        survivors.forEach(each -> each.restart(false));
         sim.run(2 * KnownServers.GRACE_MILLIS);
 
         expectForcedFailoverWithUnknownLoss();

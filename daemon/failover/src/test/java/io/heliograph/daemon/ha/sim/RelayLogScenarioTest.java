@@ -280,4 +280,18 @@ class RelayLogScenarioTest extends Scenario {
         assertThat(last.source()).isSameAs(db3);
         assertThat(last.isReceiverStarted()).isFalse();
     }
+
+    @Test
+    void when_the_leader_has_yet_to_record_discarded_relay_logs_then_a_dry_run_does_not_promise_their_writes() {
+        startAfterFailover(MARIADB);
+        fillRelayLogs();
+        db2.kill();
+
+        onReplicas(RelayLogScenarioTest::restartBothThreads);
+
+        assertThat(sim.operator
+                        .preflight(List.of("heliograph", "failover", "orders"))
+                        .loss())
+                .hasValueSatisfying(loss -> assertThat(loss.isNone()).isFalse());
+    }
 }

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.RoleState.Protection;
 import io.heliograph.command.Step;
@@ -322,6 +323,26 @@ class SemiSyncScenarioTest extends Scenario {
     }
 
     @Test
+    void when_only_a_replica_that_was_wrongly_declared_stopped_gets_the_marker_then_it_stays_in_the_set() {
+        start(Setup.semiSync(MYSQL, 3));
+        sim.network.cut(List.of(Network.host(last)), List.of(0, 1, 2));
+        sim.run(5_000);
+        sim.interference = (server, statement) -> {
+            if (server == db1) {
+                db2.setReceiveLag(HOUR);
+            }
+            return Simulation.Interference.NONE;
+        };
+
+        sim.operator.commit(new Command.DeclareStopped(Simulation.ALIAS, last.address()));
+        sim.run(8_000);
+        assertThat(last.hasMoreThan(db2)).isTrue();
+        db1.kill();
+
+        expectNoPromotion(20_000);
+    }
+
+    @Test
     void when_a_replica_has_started_with_acks_on_then_its_refusing_port_proves_nothing() {
         start(Setup.semiSync(MARIADB, 3));
         last.configureSemiSync(SimServers.DAY_MILLIS, true);
@@ -349,6 +370,24 @@ class SemiSyncScenarioTest extends Scenario {
         sim.expectAlways("it stays so", 10_000, () -> !sim.cluster().roles().isProtected());
         heal.run();
         expectProtectionBy(last);
+    }
+
+    /** The master counts no more clients than the set has members. */
+    @Test
+    void when_an_unseen_server_sends_acks_in_place_of_a_stopped_replica_then_that_replica_is_not_promoted() {
+        startWithOneReplica(Setup.semiSync(MYSQL, 3));
+        sim.network.cut(List.of(Network.host(last)), List.of(0, 1, 2));
+        db2.stopReceiver();
+        last.configureSemiSync(SimServers.DAY_MILLIS, true);
+        last.restart(true);
+        sim.run(12_000);
+        assertThat(last.hasMoreThan(db2)).isTrue();
+        assertThat(protection()).isEqualTo(Protection.UNPROTECTED);
+
+        db1.kill();
+        db2.startReceiver();
+
+        expectNoPromotion(20_000);
     }
 
     @Test
@@ -469,6 +508,7 @@ class SemiSyncScenarioTest extends Scenario {
         last.stopReceiver();
 
         expectNoWrites(20_000);
+        assertThat(protection()).isEqualTo(Protection.PROTECTED);
     }
 
     @Test

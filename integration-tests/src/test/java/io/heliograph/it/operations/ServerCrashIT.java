@@ -9,11 +9,15 @@ import org.junit.jupiter.api.Tag;
 @Tag("standalone")
 @Tag("ha")
 class ServerCrashIT {
+
+    /** Otherwise, the replica of a {@link RealPair} gives up on a master that needs more than a second to start. */
+    private static final String KEEP_RETRYING = "--master-retry-count=100000";
+
     @Nested
     class MariaDb extends CrashContract {
         @Override
         ServerPair start() throws SQLException {
-            return RealPair.mariaDb("--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1");
+            return RealPair.mariaDb("--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1", KEEP_RETRYING);
         }
     }
 
@@ -29,7 +33,8 @@ class ServerCrashIT {
     class MariaDbWithInitRplRole extends RecoveryOptionContract.Truncation {
         @Override
         ServerPair start() throws SQLException {
-            return RealPair.mariaDb("--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1", "--init-rpl-role=SLAVE");
+            return RealPair.mariaDb(
+                    "--sync-binlog=1", "--innodb-flush-log-at-trx-commit=1", KEEP_RETRYING, "--init-rpl-role=SLAVE");
         }
     }
 

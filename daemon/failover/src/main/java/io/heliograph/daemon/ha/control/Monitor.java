@@ -19,6 +19,7 @@ import io.heliograph.daemon.ha.model.Streak;
 import io.heliograph.daemon.ha.status.Diagnosis;
 import io.heliograph.daemon.ha.status.Transitions;
 import io.heliograph.daemon.ha.topology.Divergence;
+import io.heliograph.daemon.ha.topology.Durability;
 import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.Witnesses;
@@ -678,7 +679,11 @@ final class Monitor {
             blank(progress, "its master is dead");
         } else if (isDead && !progress.isRemembered) {
             remember(progress, KnownServers.remembered(known, view), true);
-        } else if (!(isWithdrawn && view.get(master).writable()) && KnownServers.mustRemember(known, before)) {
+        } else if (!(isWithdrawn && view.get(master).writable())
+                // the recorded process is the evidence that keeps a rollback from promoting a master that lost commits
+                && !(progress.cluster.isChangingMaster()
+                        && Durability.hasRestartedDuringSwitchover(progress.cluster, view))
+                && KnownServers.mustRemember(known, before)) {
             remember(progress, known, false);
         }
     }

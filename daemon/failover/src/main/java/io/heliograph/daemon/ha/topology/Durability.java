@@ -103,7 +103,9 @@ public final class Durability {
         }
         ProbeResult master = view.get(running.from());
         String lastWritable = master.history().written().runId();
-        return !lastWritable.isEmpty() && !lastWritable.equals(master.server().runId());
+        return master.isReachable()
+                && !lastWritable.isEmpty()
+                && !lastWritable.equals(master.server().runId());
     }
 
     /**

@@ -269,16 +269,27 @@ class DurabilityScenarioTest extends Scenario {
         expectForcedFailoverWithUnknownLoss();
     }
 
-    @Test
-    void when_a_master_without_automatic_failover_loses_commits_during_a_switchover_then_it_stays_read_only() {
+    @ParameterizedTest
+    @ValueSource(ints = {0, 8_000})
+    void when_a_master_without_automatic_failover_loses_commits_during_a_switchover_then_it_stays_read_only(
+            int downMillis) {
         start(Setup.asynchronous(MYSQL, 2).manual().hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SLOW));
         db1.flushesCommits = false;
         db2.flushesCommits = false;
 
-        losePowerDuringSwitchover(List.of(db1, db2));
+        heliograph("switchover orders");
+        sim.run(3_000);
+        db1.kill();
+        db2.kill();
+        sim.run(downMillis);
+        for (SimServer each : List.of(db1, db2)) {
+            each.truncate(25);
+            each.restart(false);
+        }
 
-        expectNoWrites();
-        assertThat(steps(Step.Type.ABORTED)).contains("may have lost acknowledged commits");
+        sim.expectAlways("no server is writable", 2 * KnownServers.GRACE_MILLIS, () -> sim.writable()
+                .isEmpty());
+        assertThat(sim.status().message()).contains("may have lost acknowledged commits");
     }
 
     @Test

@@ -188,7 +188,7 @@ final class ClusterCommands {
         WriteSet set = Publisher.publish(
                 now,
                 cluster.published(command.to(), command.prefix(), cluster.master(), revision)
-                        .withTenure(takeover.former() == null ? cluster.tenure() : takeover)
+                        .withTenure(takeover.followsOtherThan(cluster.master().address()) ? takeover : cluster.tenure())
                         .withWithdrawn(false),
                 command.decidedAt(),
                 heads);

@@ -20,9 +20,9 @@ public record Tenure(Revision since, @Nullable FormerMaster former, @Nullable Re
     /**
      * The previous master.
      *
-     * @param address equals the current master if the alias is registered again, and its last keys named no other
-     *     server. A store that has missed those keys can name any earlier master
-     * @param since the revision that first published it
+     * @param address equals the current master if the cluster was removed and registered again. Its keys then had this
+     *     same master, or none. A store that has missed those keys can name any earlier master
+     * @param since the revision that first published it; after a removal, the last revision of the keys
      * @param replacedAt time on the proposing node, in milliseconds since 1970
      */
     public record FormerMaster(HostPort address, Revision since, long replacedAt) {}
@@ -34,4 +34,9 @@ public record Tenure(Revision since, @Nullable FormerMaster former, @Nullable Re
      * @param by the caller; empty if unknown
      */
     public record RejectedPublish(HostPort master, long generation, long decidedAt, String by) {}
+
+    /** Whether the previous master is known to be another server than this one. */
+    public boolean followsOtherThan(HostPort master) {
+        return former != null && !former.address().equals(master);
+    }
 }

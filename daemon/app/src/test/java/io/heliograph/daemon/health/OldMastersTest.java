@@ -381,4 +381,18 @@ class OldMastersTest {
 
         expectNamed("OLD null UNKNOWN");
     }
+
+    @Test
+    void when_a_stale_cluster_is_renamed_to_an_alias_that_was_deleted_earlier_then_it_stays_stale() {
+        trio.setMaster("shop", "db9:3306");
+        trio.dc1.commit(new Command.DeleteCluster("shop"));
+        trio.setMaster("orders", "db2:3306");
+        recordWhenDelivered(trio.dc3);
+        trio.dc3.log.close();
+        trio.setMaster("orders", "db3:3306");
+
+        trio.dc1.commit(new Command.SetAlias("orders", "shop", "mysql/master", 0));
+
+        expectNamed("OLD db2:3306 LAST_KNOWN");
+    }
 }

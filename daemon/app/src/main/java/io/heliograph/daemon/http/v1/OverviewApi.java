@@ -231,6 +231,7 @@ public record OverviewApi(LocalNode node, StatusApi status, LiveController contr
                 report.health(),
                 report.failover(),
                 Optional.ofNullable(cluster.formerMaster())
+                        .filter(former -> cluster.tenure().followsOtherThan(master))
                         .map(former -> Instant.ofEpochMilli(former.replacedAt()))
                         .orElse(null),
                 report.named().stream().map(Named::of).toList());

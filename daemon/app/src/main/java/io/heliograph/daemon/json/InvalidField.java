@@ -2,7 +2,7 @@ package io.heliograph.daemon.json;
 
 import org.jspecify.annotations.Nullable;
 
-/** A field of a request has an invalid value. The error response names the field, so that a client can rename it. */
+/** A field of a request has an invalid value. The error response has the name of that field. */
 public final class InvalidField extends IllegalArgumentException {
 
     private static final long serialVersionUID = 1L;

@@ -1,14 +1,14 @@
 package io.heliograph.daemon.ha.plan;
 
-import static io.heliograph.daemon.ha.plan.Safeguard.ALL_REACHABLE_REPLICAS;
-import static io.heliograph.daemon.ha.plan.Safeguard.BEST_CANDIDATE;
+import static io.heliograph.daemon.ha.plan.Safeguard.AWAIT_UNREACHABLE_REPLICAS;
 import static io.heliograph.daemon.ha.plan.Safeguard.COMPLETE_CANDIDATE;
 import static io.heliograph.daemon.ha.plan.Safeguard.KEEP_MASTER;
+import static io.heliograph.daemon.ha.plan.Safeguard.KEEP_WRITES_OF_ALL_REPLICAS;
 import static io.heliograph.daemon.ha.plan.Safeguard.LOSS_LIMIT;
+import static io.heliograph.daemon.ha.plan.Safeguard.NO_NEWER_SERVER;
 import static io.heliograph.daemon.ha.plan.Safeguard.NO_REMAINING_ACKS;
 import static io.heliograph.daemon.ha.plan.Safeguard.NO_RIVAL;
 import static io.heliograph.daemon.ha.plan.Safeguard.SEMI_SYNC_PROOF;
-import static io.heliograph.daemon.ha.plan.Safeguard.UNREACHABLE_REPLICAS;
 
 import io.heliograph.command.MissingSchemas;
 import io.heliograph.command.Remedy;
@@ -51,7 +51,7 @@ import org.jspecify.annotations.Nullable;
  * readiness, dry runs, a running failover, its timeline and automatic rebuild all use it. No other class says that
  * nothing is lost.
  *
- * <p>The rules do not depend on the kind of request. They ask only which {@link Safeguard safeguards} it leaves.
+ * <p>The rules do not depend on the kind of request. They ask only which {@link Safeguard safeguards} apply to it.
  *
  * <h2>Why a failover is lossless</h2>
  *
@@ -376,14 +376,14 @@ public final class FailoverPlan {
 
     private boolean mustKeepTransactionsOf(HostPort server) {
         if (server.equals(master)) {
-            return mayResume || requires(BEST_CANDIDATE);
+            return mayResume || requires(NO_NEWER_SERVER);
         } else if (Replicas.isDisregarded(cluster, server)
                 || (cluster.roles().of(server).isDiverged() && cannotHoldOnlyCopy(server))) {
             return false;
         } else if (replicas.has(server, Kind.WRONG_SOURCE)) {
-            return requires(BEST_CANDIDATE) || maySendAcks(server);
+            return requires(NO_NEWER_SERVER) || maySendAcks(server);
         }
-        return requires(ALL_REACHABLE_REPLICAS) || maySendAcks(server) || replicas.canPassOn(server);
+        return requires(KEEP_WRITES_OF_ALL_REPLICAS) || maySendAcks(server) || replicas.canPassOn(server);
     }
 
     /** Whether the log shows that no acknowledged write of the master is on this server alone. */
@@ -453,7 +453,7 @@ public final class FailoverPlan {
             return List.of(tooMuchLoss());
         }
         // an operator who names a candidate is told of a better one
-        boolean hasBetter = requires(BEST_CANDIDATE) && donors().stream().anyMatch(replicas::isOnlyPassedOverByName);
+        boolean hasBetter = requires(NO_NEWER_SERVER) && donors().stream().anyMatch(replicas::isOnlyPassedOverByName);
         return holders.stream()
                 .filter(holder -> (donors().isEmpty() || hasBetter) && !containsTransactionsOf(candidate, holder))
                 .map(holder -> new Blocker(
@@ -495,7 +495,8 @@ public final class FailoverPlan {
      */
     private Stream<HostPort> unseenReplicas() {
         return view.servers().keySet().stream()
-                .filter(server -> requires(UNREACHABLE_REPLICAS) && !server.equals(master) && !view.isReachable(server))
+                .filter(server ->
+                        requires(AWAIT_UNREACHABLE_REPLICAS) && !server.equals(master) && !view.isReachable(server))
                 .filter(server -> situation.running() != null
                         ? situation.wasReachableAtStart(server)
                         : !Replicas.isDisregarded(cluster, server) && !cannotHoldOnlyCopy(server));

@@ -13,11 +13,11 @@ enum Safeguard {
     /** The candidate lacks no more than the cluster's maximum data loss. */
     LOSS_LIMIT,
     /** The transactions of every reachable replica must be kept, even if it sends no ACKs and cannot be a donor. */
-    ALL_REACHABLE_REPLICAS,
+    KEEP_WRITES_OF_ALL_REPLICAS,
     /** The failover waits for unreachable replicas. */
-    UNREACHABLE_REPLICAS,
+    AWAIT_UNREACHABLE_REPLICAS,
     /** The operator is told if the old master, a detached server or another candidate has more than the candidate. */
-    BEST_CANDIDATE,
+    NO_NEWER_SERVER,
     /** An old master that responds resumes, unless it may have lost commits. */
     KEEP_MASTER;
 
@@ -26,8 +26,8 @@ enum Safeguard {
         boolean isRunning = situation.running() != null;
         if (request.isForced()) {
             // it waits briefly for a replica, so that one slow response hides no loss
-            return this == ALL_REACHABLE_REPLICAS
-                    || (this == UNREACHABLE_REPLICAS
+            return this == KEEP_WRITES_OF_ALL_REPLICAS
+                    || (this == AWAIT_UNREACHABLE_REPLICAS
                             && isRunning
                             && !situation.hasTakenLongerThan(Choice.RESCUE_TIMEOUT));
         }
@@ -37,16 +37,16 @@ enum Safeguard {
             return switch (this) {
                 case NO_RIVAL, NO_REMAINING_ACKS -> true;
                 case SEMI_SYNC_PROOF, COMPLETE_CANDIDATE -> isSemiSync;
-                case LOSS_LIMIT, ALL_REACHABLE_REPLICAS -> !isSemiSync;
+                case LOSS_LIMIT, KEEP_WRITES_OF_ALL_REPLICAS -> !isSemiSync;
                 case KEEP_MASTER -> !situation.isOutlook() && !replacesLiveMaster;
-                case UNREACHABLE_REPLICAS, BEST_CANDIDATE -> false;
+                case AWAIT_UNREACHABLE_REPLICAS, NO_NEWER_SERVER -> false;
             };
         }
         return switch (this) {
-            case NO_RIVAL, COMPLETE_CANDIDATE, ALL_REACHABLE_REPLICAS, UNREACHABLE_REPLICAS -> true;
+            case NO_RIVAL, COMPLETE_CANDIDATE, KEEP_WRITES_OF_ALL_REPLICAS, AWAIT_UNREACHABLE_REPLICAS -> true;
             case SEMI_SYNC_PROOF -> isSemiSync && situation.cluster().policy().isLossless();
                 // the operator learns of everything beforehand; later, a hung master or a stray server must not block
-            case BEST_CANDIDATE -> !isRunning;
+            case NO_NEWER_SERVER -> !isRunning;
             case KEEP_MASTER -> isRunning && !replacesLiveMaster;
             case NO_REMAINING_ACKS, LOSS_LIMIT -> false;
         };

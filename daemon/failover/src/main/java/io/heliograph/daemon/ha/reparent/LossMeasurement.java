@@ -81,8 +81,8 @@ public final class LossMeasurement {
         if (recorded != null && recorded.count() >= lost.size()) {
             return Optional.empty();
         }
-        // A crash can erase commits without a trace. The log can have a process that began after the last write, so a
-        // probe must have seen this process writable. A status that comes from the log has no id.
+        // A crash can erase commits without a trace. The log may already have recorded the restart, so a probe must
+        // have seen this very process writable. A status that comes from the log has no id.
         ServerStatus lastWritable = probes.get(failover.from()).history().written();
         boolean isExact = recorded != null
                 ? recorded.isExact()

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -12,14 +13,34 @@ import org.jspecify.annotations.Nullable;
 record ReadinessJson(
         boolean automatic,
         boolean ready,
-        @JsonUnwrapped Readiness.@Nullable Ready plan,
+        @JsonUnwrapped @Nullable Plan plan,
         @JsonInclude(Include.NON_NULL) @Nullable List<BlockerJson> blockers) {
+
+    /** See {@link Readiness.Ready}. */
+    record Plan(
+            HostPort candidate,
+            String reason,
+            List<HostPort> candidates,
+            @Nullable Long worstCaseLossMillis,
+            List<String> warnings) {
+
+        static Plan of(Readiness.Ready ready) {
+            return new Plan(
+                    ready.candidate(),
+                    ready.reason(),
+                    ready.candidates(),
+                    ready.worstCaseLossMillis(),
+                    ready.warningMessages());
+        }
+    }
 
     static @Nullable ReadinessJson of(RegisteredCluster cluster, @Nullable Readiness readiness) {
         boolean isAutomatic = cluster.policy().isAutomatic();
         if (readiness instanceof Readiness.Blocked blocked) {
             return new ReadinessJson(isAutomatic, false, null, BlockerJson.of(blocked.blockers()));
         }
-        return readiness instanceof Readiness.Ready plan ? new ReadinessJson(isAutomatic, true, plan, null) : null;
+        return readiness instanceof Readiness.Ready ready
+                ? new ReadinessJson(isAutomatic, true, Plan.of(ready), null)
+                : null;
     }
 }

@@ -25,7 +25,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Advice {
 
-    private static final String UNKNOWN_LOSS = "An unknown number of acknowledged writes can be lost.";
+    /** Part of the cost of every last resort whose loss has no bound. */
+    public static final String UNKNOWN_LOSS = "An unknown number of acknowledged writes can be lost.";
+
     private static final String ONE_COPY =
             "Until a replica is back, a crash of the master can lose acknowledged writes.";
 
@@ -86,9 +88,17 @@ public final class Advice {
             return start(replica);
         }
         return view.get(replica).state() == ProbeResult.State.REFUSING
-                ? Remedy.of("Start " + master + ", the master, first. Start " + replica + " afterwards.")
-                : Remedy.of("Repair the network to " + replica + ", or start the master " + master
-                        + ". If both servers are down, start the master first.");
+                ? startMasterFirst(replica, master)
+                : reconnectReplica(replica, master);
+    }
+
+    public static Remedy startMasterFirst(HostPort replica, HostPort master) {
+        return Remedy.of("Start " + master + ", the master, first. Start " + replica + " afterwards.");
+    }
+
+    public static Remedy reconnectReplica(HostPort replica, HostPort master) {
+        return Remedy.of("Repair the network to " + replica + ", or start the master " + master
+                + ". If both servers are down, start the master first.");
     }
 
     public static Remedy checkMaster(HostPort master) {

@@ -282,9 +282,10 @@ public record DryRunText(long now) {
             effects.add(new Effect(null, "Automatic failover is off for " + cluster.alias()));
         } else if (readiness instanceof Readiness.Ready ready) {
             effects.add(new Effect(
-                    ready.warnings().isEmpty() ? Severity.OK : null,
+                    ready.warningMessages().isEmpty() ? Severity.OK : null,
                     "Automatic failover would be ready, with the candidate " + ready.candidate()));
-            ready.warnings().forEach(warning -> effects.add(new Effect(Severity.WARNING, "Warning: " + warning)));
+            ready.warningMessages()
+                    .forEach(warning -> effects.add(new Effect(Severity.WARNING, "Warning: " + warning)));
         } else if (readiness instanceof Readiness.Blocked blocked) {
             String prefix = BLOCKED;
             for (Blocker blocker : blocked.blockers()) {

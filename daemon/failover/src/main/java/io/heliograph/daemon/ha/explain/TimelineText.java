@@ -29,7 +29,7 @@ public final class TimelineText {
     public static final String FENCED_BY_HOOK = "the fence hook succeeded";
     public static final String HOOKS_SKIPPED = "all hooks skipped, as the operator has asked; do their work by hand";
 
-    static final String NOT_FENCED = "not fenced: writes that the old master still accepts are lost";
+    public static final String NOT_FENCED = "not fenced: writes that the old master still accepts are lost";
 
     /** Continues {@link #hookFailed}. */
     public static final String FORCE_WAITS_FOR_HOOK =

@@ -16,16 +16,24 @@ public sealed interface Readiness {
      * @param candidates all replicas that it may promote, in the cluster's order
      * @param worstCaseLossMillis the total period of acknowledged writes that may be lost; 0 with semi-sync; null if no
      *     fence bounds it
-     * @param warnings failures that would block it or lose more, such as the loss of the master's data centre; one line
-     *     each
+     * @param warnings failures that would block it or lose more, such as the loss of the master's data centre
      */
     record Ready(
             HostPort candidate,
             String reason,
             List<HostPort> candidates,
             @Nullable Long worstCaseLossMillis,
-            List<String> warnings)
+            List<Warning> warnings)
             implements Readiness {
+
+        /** One line for each warning. */
+        public List<String> warningMessages() {
+            return warnings.stream().map(Warning::message).toList();
+        }
+
+        public boolean has(Warning.Kind kind) {
+            return warnings.stream().anyMatch(each -> each.kind() == kind);
+        }
 
         /** A copy with further warnings. */
         public Ready withWarnings(List<String> more) {
@@ -34,7 +42,8 @@ public sealed interface Readiness {
                     reason,
                     candidates,
                     worstCaseLossMillis,
-                    Stream.concat(warnings.stream(), more.stream()).toList());
+                    Stream.concat(warnings.stream(), more.stream().map(Warning::new))
+                            .toList());
         }
     }
 

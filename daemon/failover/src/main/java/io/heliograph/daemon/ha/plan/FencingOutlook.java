@@ -4,6 +4,7 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.model.Warning;
 import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -53,16 +54,19 @@ public record FencingOutlook(Set<Hook> hooks, Duration hookTimeout, List<String>
                 .toMillis());
     }
 
-    public List<String> warnings(RegisteredCluster cluster) {
+    public List<Warning> warnings(RegisteredCluster cluster) {
         HostPort master = cluster.master().address();
         FailoverPolicy policy = cluster.policy();
-        List<String> warnings = new ArrayList<>();
+        List<Warning> warnings = new ArrayList<>();
         if (policy.maxDataLossMillis() > 0) {
             String limit = DataLoss.seconds(policy.maxDataLossMillis());
-            warnings.add(hasHook() ? ReadinessText.fencedByHook(limit) : ReadinessText.notFenced(limit));
+            warnings.add(
+                    hasHook()
+                            ? new Warning(ReadinessText.fencedByHook(limit))
+                            : new Warning(Warning.Kind.NOT_FENCED, ReadinessText.notFenced(limit)));
         }
         if (!privilegedUsers.isEmpty()) {
-            warnings.add(ReadinessText.privilegedUsers(privilegedUsers, master));
+            warnings.add(new Warning(ReadinessText.privilegedUsers(privilegedUsers, master)));
         }
         return warnings;
     }

@@ -14,6 +14,7 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.model.Warning;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.plan.FencingOutlook;
@@ -103,16 +104,26 @@ public record Assessment(
             return new Readiness.Blocked(blockers);
         }
         HostPort best = Objects.requireNonNull(plan.candidate());
-        List<String> warnings = warnings(candidates, safe);
+        List<Warning> warnings = warnings(candidates, safe);
         forecast(best).ifPresent(warnings::add);
         int lag = at(best).server().lagSeconds();
         if (lag > Candidates.MAX_LAG_SECONDS) {
-            warnings.add(ReadinessText.laggingCandidate(best + " " + ServerClauses.behind(lag)));
+            warnings.add(new Warning(
+                    Warning.Kind.LAGGING_REPLICA,
+                    ReadinessText.laggingCandidate(best + " " + ServerClauses.behind(lag))));
         } else if (at(master()).writable() && !at(best).receiving()) {
-            warnings.add(ReadinessText.laggingCandidate(best + " " + ServerClauses.NOT_REPLICATING));
+            warnings.add(new Warning(
+                    Warning.Kind.LAGGING_REPLICA,
+                    ReadinessText.laggingCandidate(best + " " + ServerClauses.NOT_REPLICATING)));
         }
-        new Prerequisites(cluster, view).relevant().forEach(violation -> warnings.add(violation.message()));
-        candidates.misconfigured().forEach(server -> warnings.add(server.message()));
+        new Prerequisites(cluster, view)
+                .relevant()
+                .forEach(violation -> warnings.add(new Warning(violation.message())));
+        for (Candidates.Candidate each : candidates.misconfigured()) {
+            boolean isSlow = !each.server().equals(master())
+                    && at(each.server()).server().hasLongNetTimeout();
+            warnings.add(new Warning(isSlow ? Warning.Kind.SLOW_DETECTION : Warning.Kind.OTHER, each.message()));
+        }
         return new Readiness.Ready(
                 best,
                 new Ranking(cluster, view).reason(best, safe),
@@ -349,9 +360,9 @@ public record Assessment(
         return handicaps;
     }
 
-    private List<String> warnings(Candidates candidates, List<HostPort> safe) {
-        List<String> warnings = new ArrayList<>();
-        handicaps().forEach(handicap -> warnings.add(handicap.message()));
+    private List<Warning> warnings(Candidates candidates, List<HostPort> safe) {
+        List<Warning> warnings = new ArrayList<>();
+        handicaps().forEach(handicap -> warnings.add(new Warning(handicap.message())));
         Placement placement = cluster.monitoring().orElseThrow().placement();
         List<HostPort> live = replicas()
                 .filter(server -> isAsynchronous()
@@ -366,37 +377,38 @@ public record Assessment(
                         ? (!canDoWithoutVanishedReplicas() && 2 * near >= live.size())
                         : near >= cluster.semiSync().requiredAcks());
         if (isUnconfirmed || safe.stream().allMatch(server -> placement.isSameDataCentre(master(), server))) {
-            warnings.add(ReadinessText.dataCentreFailure(placement.dataCentres().get(master())));
+            warnings.add(new Warning(
+                    ReadinessText.dataCentreFailure(placement.dataCentres().get(master()))));
         }
         warnings.addAll(fencing.warnings(cluster));
         // warn of a limit below two probe intervals: the replicas can lack the master's last sampled position
         if (isAsynchronous() && cluster.policy().maxDataLossMillis() < 2 * probeIntervalMillis) {
-            warnings.add(ReadinessText.maxDataLossTooShort(DataLoss.seconds(2 * probeIntervalMillis)));
+            warnings.add(new Warning(ReadinessText.maxDataLossTooShort(DataLoss.seconds(2 * probeIntervalMillis))));
         }
         if (isHeldByLimit) {
-            warnings.add(ReadinessText.WOULD_AWAIT_LIMIT);
+            warnings.add(new Warning(Warning.Kind.FAILOVER_LIMIT, ReadinessText.WOULD_AWAIT_LIMIT));
         }
         for (HostPort server : isAsynchronous() ? List.<HostPort>of() : live) {
             if (at(server).isReachable()
                     && (!candidates.canUseRelayLogOf(server)
                             || candidates.has(server, Blocker.Kind.DUPLICATE_SERVER_ID)
                             || candidates.has(server, Blocker.Kind.ERRANT_TRANSACTIONS))) {
-                warnings.add(ReadinessText.acksWithoutPassingOn(server));
+                warnings.add(new Warning(Warning.Kind.NO_DONOR, ReadinessText.acksWithoutPassingOn(server)));
             } else if (at(server).server().lagSeconds() > Candidates.MAX_LAG_SECONDS) {
-                warnings.add(ReadinessText.acksWhileLagging(server));
+                warnings.add(new Warning(Warning.Kind.LAGGING_REPLICA, ReadinessText.acksWhileLagging(server)));
             }
             if (cluster.isInMaintenance(server, millis)) {
-                warnings.add(
+                warnings.add(new Warning(
                         isIndispensable(server)
                                 ? stoppingBlocksWrites(server)
-                                : ReadinessText.stillSemiSyncReplica(server));
+                                : ReadinessText.stillSemiSyncReplica(server)));
             }
         }
         return warnings;
     }
 
     /** What would be wrong after this candidate had been promoted; empty if the cluster would still be protected. */
-    private Optional<String> forecast(HostPort candidate) {
+    private Optional<Warning> forecast(HostPort candidate) {
         List<HostPort> remaining = replicas()
                 .filter(server -> !server.equals(candidate)
                         && at(server).server().isReplicating()
@@ -406,7 +418,7 @@ public record Assessment(
                 .toList();
         if (isAsynchronous()) {
             return remaining.isEmpty()
-                    ? Optional.of(ReadinessText.noReplicaAfterFailover(candidate))
+                    ? Optional.of(new Warning(ReadinessText.noReplicaAfterFailover(candidate)))
                     : Optional.empty();
         }
         long acks = remaining.stream()
@@ -419,8 +431,10 @@ public record Assessment(
         if (acks >= Math.max(1, cluster.semiSync().requiredAcks())) {
             return Optional.empty();
         }
-        return Optional.of(ReadinessText.tooFewAcksAfterFailover(
-                candidate, cluster.policy().isStrict()));
+        boolean isStrict = cluster.policy().isStrict();
+        return Optional.of(new Warning(
+                isStrict ? Warning.Kind.WRITES_BLOCKED : Warning.Kind.OTHER,
+                ReadinessText.tooFewAcksAfterFailover(candidate, isStrict)));
     }
 
     /** Whether a server is in maintenance, but the master cannot commit without its ACKs. */

@@ -73,7 +73,7 @@ final class DoctorOperations {
             blocked.blockers()
                     .forEach(each -> exam.add(null, Need.AUTO_FAILOVER, State.WARNING, "blocked now: " + each.text()));
         } else if (readiness instanceof Readiness.Ready ready) {
-            ready.warnings().forEach(each -> exam.add(null, Need.AUTO_FAILOVER, State.WARNING, each));
+            ready.warningMessages().forEach(each -> exam.add(null, Need.AUTO_FAILOVER, State.WARNING, each));
         }
     }
 

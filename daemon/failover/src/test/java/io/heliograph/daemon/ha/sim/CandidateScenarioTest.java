@@ -38,7 +38,7 @@ class CandidateScenarioTest extends Scenario {
         startWithTwins(Setup.semiSync(version, 4));
         sim.db(3).setReceiveLag(1_000);
         sim.run(2_000);
-        assertThat(ready().warnings()).anyMatch(each -> each.contains("cannot pass transactions on"));
+        assertThat(ready().warningMessages()).anyMatch(each -> each.contains("cannot pass transactions on"));
 
         db1.kill();
 
@@ -166,7 +166,7 @@ class CandidateScenarioTest extends Scenario {
         db2.setApplierBlocked(true);
         last.setApplierBlocked(true);
         sim.run(15_000);
-        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("once it has caught up"));
+        assertThat(ready().warningMessages()).anyMatch(warning -> warning.contains("once it has caught up"));
 
         db1.kill();
 
@@ -257,7 +257,7 @@ class CandidateScenarioTest extends Scenario {
         }
         leaveOnlyALaggingCandidate(5_000);
 
-        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("cannot pass transactions on"));
+        assertThat(ready().warningMessages()).anyMatch(warning -> warning.contains("cannot pass transactions on"));
         db1.kill();
         sim.run(3_000);
         if (complication.equals("a pause")) {

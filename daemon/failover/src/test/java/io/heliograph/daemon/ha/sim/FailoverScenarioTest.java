@@ -290,7 +290,8 @@ class FailoverScenarioTest extends Scenario {
         start(Setup.semiSync(MARIADB, 3));
         last.setApplierBroken(true);
         sim.run(3_000);
-        assertThat(ready().warnings()).anyMatch(warning -> warning.startsWith("db3:3306 sends ACKs, but cannot"));
+        assertThat(ready().warningMessages())
+                .anyMatch(warning -> warning.startsWith("db3:3306 sends ACKs, but cannot"));
         db1.kill();
 
         expectMaster(db2);
@@ -324,7 +325,7 @@ class FailoverScenarioTest extends Scenario {
         last.setNetTimeout(60);
         sim.run(4_000);
 
-        assertThat(ready().warnings()).anyMatch(warning -> warning.startsWith("db3:3306 needs 60 s"));
+        assertThat(ready().warningMessages()).anyMatch(warning -> warning.startsWith("db3:3306 needs 60 s"));
         assertThat(sim.status().condition()).isNotEqualTo(Condition.NONE);
     }
 
@@ -452,7 +453,7 @@ class FailoverScenarioTest extends Scenario {
     @Test
     void when_an_isolated_master_keeps_writing_then_readiness_has_warned_and_the_loss_is_reported() {
         start(Setup.asynchronous(MYSQL, 3).undeclaredNodes());
-        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("not fenced"));
+        assertThat(ready().warningMessages()).anyMatch(warning -> warning.contains("not fenced"));
         Runnable heal = isolateMasterWithApplication();
         sim.expect("a replica is promoted", 15_000, () -> sim.writable().size() == 2);
         assertThat(stepTypes()).contains(Step.Type.DATA_LOSS);

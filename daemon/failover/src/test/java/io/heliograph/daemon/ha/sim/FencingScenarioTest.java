@@ -101,7 +101,7 @@ class FencingScenarioTest extends Scenario {
     @Test
     void when_the_master_is_cut_off_together_with_a_replica_then_it_is_replaced_and_fenced_on_its_return() {
         startWithRemoteLeader(cluster().dataCentre(2, 0));
-        assertThat(ready().warnings()).singleElement().asString().contains("not fenced");
+        assertThat(ready().warningMessages()).singleElement().asString().contains("not fenced");
 
         Runnable heal = sim.network.isolateDataCentre(0);
 

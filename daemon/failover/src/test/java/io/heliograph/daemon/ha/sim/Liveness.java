@@ -4,17 +4,18 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Remedy;
+import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
-import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.model.Warning;
 import io.heliograph.fsm.RegisteredCluster;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -24,6 +25,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the liveness properties. Each check advances the simulation. A failure is <i>ordinary</i> if
@@ -43,15 +45,25 @@ import java.util.stream.Stream;
  * <h2>Exemptions, each only while the product shows its warning</h2>
  *
  * <ol>
- *   <li>L1 accepts a blocked failover after the warning that a semi-sync replica "cannot pass transactions on", or that
- *       it or the only candidates must first catch up.
- *   <li>L1 adds a minute after the warning that a replica "needs 60 s to detect a dead master". After "writes would
- *       block", the new master need only be writable. So it is in a strict cluster whose replicas cannot reach each
- *       other: readiness does not know that, and the status must say {@code writes-blocked} afterwards.
- *   <li>A failover may start despite <i>blocked</i> if the blocker says that a candidate can catch up from its
- *       intermediate master.
+ *   <li>L1 accepts a blocked failover after the {@link Warning} {@code NO_DONOR} or {@code LAGGING_REPLICA}.
+ *   <li>L1 adds a minute after the warning {@code SLOW_DETECTION}.
+ *   <li>After the warning {@code WRITES_BLOCKED}, the new master need only be writable. The same applies to a strict
+ *       cluster whose replicas cannot reach each other. Its status must say {@code writes-blocked} afterwards.
+ *   <li>An asynchronous failover may start despite the blocker {@code possible-data-loss} if that says that a
+ *       candidate can catch up from its intermediate master.
+ *   <li>A failover may start despite the blocker {@code out-of-service} if that rebuild has failed without erasing.
  *   <li>L2 accepts a replica that has started with ACKs on, and a readiness that is blocked by the cluster's own
  *       settings.
+ *   <li>L3 accepts {@code writes-blocked} on a strict master whose replicas wait for a manual rebuild.
+ * </ol>
+ *
+ * <h2>Exemptions without a warning</h2>
+ *
+ * <ol>
+ *   <li>L3 powers a fenced asynchronous master on during its failover, if its failure ended while the fence hook ran.
+ *       See {@code docs/risks.md#the-fence-hook-stops-a-master-that-has-just-returned}.
+ *   <li>In L2, the operator needs no advice to end a pause, or to undo a chain of replicas that was made by hand.
+ *       Without lossless automatic failover, the same applies to the semi-sync settings.
  * </ol>
  *
  * <h2>Times that the documentation names</h2>
@@ -146,7 +158,7 @@ final class Liveness {
         if (!(sim.status().readiness() instanceof Readiness.Ready ready)
                 || !sim.cluster().policy().isAutomatic()
                 || mayHookBlock()
-                || warns(ready, "would wait for the group's limit")
+                || ready.has(Warning.Kind.FAILOVER_LIMIT)
                 || !isServed()) {
             return false;
         }
@@ -161,8 +173,8 @@ final class Liveness {
         sim.trace("L1: " + ready);
         checkedFailovers++;
         failMaster.run();
-        boolean blocksWrites = warns(ready, "writes would block");
-        long netTimeoutMillis = warns(ready, "needs 60 s to detect a dead master") ? 60_000 : 0;
+        boolean blocksWrites = ready.has(Warning.Kind.WRITES_BLOCKED);
+        long netTimeoutMillis = ready.has(Warning.Kind.SLOW_DETECTION) ? 60_000 : 0;
         BooleanSupplier isReplaced =
                 () -> sim.master() != old && (blocksWrites ? sim.master().isWritable() : isServed());
         boolean isReplacedInTime = sim.runUntil(
@@ -174,12 +186,8 @@ final class Liveness {
                                 Math.max(ACK_TIMEOUT_MILLIS, sim.setup.ackTimeoutMillis) + slowestAckMillis()));
         if (!isReplacedInTime && !isBlockedByCutBetweenReplicas(old)) {
             sim.check(
-                    (warns(ready, "cannot pass transactions on") && offersForcedFailover())
-                            || (warns(ready, "once it has caught up")
-                                    && sim.status()
-                                            .message()
-                                            .matches(
-                                                    ".* is (applying its relay log|receiving the last transactions).*")),
+                    (ready.has(Warning.Kind.NO_DONOR) && offersForcedFailover())
+                            || (ready.has(Warning.Kind.LAGGING_REPLICA) && isWaitingForLaggingReplica(old)),
                     "L1: readiness said ready, but no replica has replaced the master in time");
             return true;
         }
@@ -249,8 +257,30 @@ final class Liveness {
                 .anyMatch(end -> end > clocks.getMin() - 2_000 && end < clocks.getMax() + millis);
     }
 
-    static boolean warns(Readiness.Ready ready, String text) {
-        return ready.warnings().stream().anyMatch(warning -> warning.contains(text));
+    private boolean isWaitingForLaggingReplica(SimServer old) {
+        Reparent.Wait wait = currentWait();
+        if (wait == null || wait.server() == null || Blocker.of(wait).kind() != Blocker.Kind.WAITING) {
+            return false;
+        }
+        SimServer replica = sim.servers.get(wait.server());
+        return (replica.isApplying() && replica.hasRelayLog())
+                || (replica.isReceiverStarted() && old.hasMoreThan(replica));
+    }
+
+    /** Every other blocker of the kind {@code WAITING} names a server. */
+    private boolean isWaitingForHook() {
+        Reparent.Wait wait = currentWait();
+        return !sim.hooks.running().isEmpty()
+                && wait != null
+                && wait.server() == null
+                && Blocker.of(wait).kind() == Blocker.Kind.WAITING;
+    }
+
+    /** What the running reparent waits for; null unless the status shows that. */
+    private Reparent.@Nullable Wait currentWait() {
+        Reparent.Wait wait =
+                sim.cluster().isChangingMaster() ? sim.reparent().progress().waitingFor() : null;
+        return wait != null && sim.status().message().contains(wait.message()) ? wait : null;
     }
 
     /**
@@ -271,7 +301,7 @@ final class Liveness {
                                     && each.status().hasLongNetTimeout())
                     && !sim.master().isRunning()) {
                 sim.trace("the operator waits for the net timeout of a replica");
-            } else if (!sim.hooks.running().isEmpty() && status.message().contains("hook is running")) {
+            } else if (isWaitingForHook()) {
                 sim.trace("the operator waits for the hook");
             } else if (hasHealthyServer()) {
                 sim.check(
@@ -284,15 +314,22 @@ final class Liveness {
     }
 
     /** The replica of a master that is cut off also stays connected until its net timeout. */
-    private static boolean explainsLateDetection(ClusterStatus status) {
+    private boolean explainsLateDetection(ClusterStatus status) {
         return status.has(Condition.UNREACHABLE_MASTER)
                 && status.conditions().stream()
-                        .anyMatch(each -> each.message().contains("needs 60 s to detect a dead master"));
+                        .anyMatch(each -> each.kind() == Condition.FAILOVER_UNAVAILABLE
+                                && each.server() != null
+                                && sim.servers.get(each.server()).status().hasLongNetTimeout()
+                                && sim.servers.get(each.server()).status().failoverWarnings().stream()
+                                        .anyMatch(each.message()::contains));
     }
 
     /** A blocker can have ended a moment ago. The operator then waits, which counts as a command. */
     private boolean announcesFailover(ClusterStatus status) {
-        return status.conditions().stream().anyMatch(each -> each.message().equals(ConditionText.reparentRunning(true)))
+        return status.conditions().stream()
+                        .anyMatch(each -> each.kind() == Condition.OPERATION_RUNNING
+                                && each.server() == null
+                                && sim.reparent().isFailover())
                 || (status.has(Condition.DEAD_MASTER)
                         && sim.cluster().policy().isAutomatic()
                         && status.readiness() instanceof Readiness.Ready);
@@ -325,8 +362,9 @@ final class Liveness {
     private List<SimServer> namedServers(ClusterStatus status) {
         return sim.servers.all().stream()
                 .filter(server -> (server != sim.master() && status.has(Condition.COMMITTING_ALONE))
-                        || status.conditions().stream().anyMatch(each -> each.message()
-                                .contains(server.address().toString())))
+                        || status.conditions().stream()
+                                .anyMatch(each -> server.address().equals(each.server())
+                                        || server.address().equals(each.cause())))
                 .toList();
     }
 
@@ -527,6 +565,8 @@ final class Liveness {
 
     private boolean offersForcedFailover() {
         Remedy.LastResort lastResort = sim.status().worst().remedy().lastResort();
-        return lastResort != null && lastResort.command().endsWith("--force");
+        return lastResort != null
+                && lastResort.action() != null
+                && lastResort.action().kind() == Remedy.Action.Kind.FORCE_FAILOVER;
     }
 }

@@ -134,7 +134,7 @@ class LossScenarioTest extends Scenario {
             }
         });
         sim.run(25_000);
-        assertThat(ready().warnings())
+        assertThat(ready().warningMessages())
                 .anyMatch(warning -> warning.contains("shop; if they write, revoke READ ONLY ADMIN"));
         Runnable heal = isolateMasterWithApplication();
         expectFailover();

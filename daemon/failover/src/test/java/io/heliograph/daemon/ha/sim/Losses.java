@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.sim;
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.fsm.MasterChange;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -20,7 +21,6 @@ import java.util.stream.Collectors;
 final class Losses {
 
     private static final Pattern TOTAL = Pattern.compile("at most (\\d+) s of writes are lost");
-    private static final String NOT_FENCED = "not fenced: writes that the old master still accepts are lost";
 
     private record Failover(Reparent reparent, List<SimServer.Transaction> lost) {
         String report() {
@@ -62,7 +62,9 @@ final class Losses {
         if (failover != null) {
             failover.lost.add(transaction);
             sim.check(
-                    failover.report().contains(NOT_FENCED),
+                    failover.report().contains(TimelineText.NOT_FENCED)
+                            && Step.first(Step.Type.NOT_FENCED, failover.reparent.timeline())
+                                    .isPresent(),
                     "S1: the replaced " + old + " acknowledges a write, and the timeline says: " + failover.report());
         }
     }

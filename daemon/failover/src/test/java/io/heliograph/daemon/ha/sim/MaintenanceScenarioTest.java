@@ -60,7 +60,8 @@ class MaintenanceScenarioTest extends Scenario {
         sim.expectAlways("applications can write", 10_000, liveness::isServed);
         assertThat(sim.db(3).isAcknowledging()).isTrue();
         assertThat(isExcluded(sim.db(3))).isFalse();
-        assertThat(ready().warnings()).anyMatch(warning -> warning.startsWith("stopping db3:3306 will block writes"));
+        assertThat(ready().warningMessages())
+                .anyMatch(warning -> warning.startsWith("stopping db3:3306 will block writes"));
     }
 
     @Test

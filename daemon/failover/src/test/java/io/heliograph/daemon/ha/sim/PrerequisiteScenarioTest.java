@@ -78,7 +78,7 @@ class PrerequisiteScenarioTest extends Scenario {
         start(Setup.semiSync(MYSQL, 3));
         sim.servers.all().forEach(each -> each.flushesCommits = false);
         sim.servers.all().forEach(this::expectViolationOn);
-        assertThat(ready().warnings()).anyMatch(each -> each.contains("sync_binlog = 0"));
+        assertThat(ready().warningMessages()).anyMatch(each -> each.contains("sync_binlog = 0"));
 
         db1.kill();
 
@@ -181,7 +181,7 @@ class PrerequisiteScenarioTest extends Scenario {
         sim.run(10_000);
 
         assertThat(sim.status().conditions()).isEmpty();
-        assertThat(ready().warnings()).anyMatch(each -> each.contains("mysql.%"));
+        assertThat(ready().warningMessages()).anyMatch(each -> each.contains("mysql.%"));
         db1.kill();
         expectFailover();
     }

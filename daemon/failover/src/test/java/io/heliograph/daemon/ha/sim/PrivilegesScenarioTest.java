@@ -70,7 +70,7 @@ class PrivilegesScenarioTest extends Scenario {
         start(Setup.semiSync(MYSQL, 3));
         revoke(privilege, db1, db2, last);
 
-        assertThat(ready().warnings())
+        assertThat(ready().warningMessages())
                 .anyMatch(
                         warning -> warning.startsWith(
                                 "missing privileges on db1:3306; see heliograph doctor orders, or on that server only, run: set sql_log_bin = 0; grant"));
@@ -87,7 +87,7 @@ class PrivilegesScenarioTest extends Scenario {
         sim.expect("every node shows it", 35_000, () -> sim.nodes.stream()
                 .allMatch(node -> Objects.requireNonNull(node.status()).has(Condition.FAILOVER_UNAVAILABLE)));
 
-        assertThat(ready().warnings())
+        assertThat(ready().warningMessages())
                 .anyMatch(warning -> warning.contains("Access denied"))
                 .anyMatch(warning -> warning.contains("would commit alone"));
         sim.servers.all().forEach(server -> server.setAcceptsReplicationLogin(true));

@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.sim;
 import io.heliograph.command.Remedy;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import java.util.List;
 import java.util.Set;
@@ -50,7 +51,7 @@ final class Promises {
 
     void beforeLastResort(Remedy.LastResort last) {
         Matcher bound = BOUND.matcher(last.cost());
-        if (last.cost().contains("unknown number")) {
+        if (last.cost().contains(Advice.UNKNOWN_LOSS)) {
             end();
         } else {
             begin(last.cost(), bound.find() ? Long.parseLong(bound.group(1)) : 0);

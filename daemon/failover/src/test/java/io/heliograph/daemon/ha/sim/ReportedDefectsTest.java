@@ -88,7 +88,7 @@ class ReportedDefectsTest extends Scenario {
     void
             when_a_replica_vanishes_together_with_a_master_that_has_no_node_beside_it_then_only_a_hook_allows_the_failover() {
         start(Setup.asynchronous(MYSQL, 3).dataCentre(2, 0).undeclaredNodes());
-        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("whole data centre"));
+        assertThat(ready().warningMessages()).anyMatch(warning -> warning.contains("whole data centre"));
         sim.network.isolateDataCentre(0);
         expectNoPromotion(20_000);
         assertThat(blocker().server()).isEqualTo(db2.address());
@@ -97,7 +97,7 @@ class ReportedDefectsTest extends Scenario {
                 .dataCentre(2, 0)
                 .undeclaredNodes()
                 .hook(Hook.FENCE, SimHooks.Behaviour.SUCCEEDS));
-        assertThat(ready().warnings()).singleElement().asString().contains("until the fence hook");
+        assertThat(ready().warningMessages()).singleElement().asString().contains("until the fence hook");
         sim.network.isolateDataCentre(0);
         expectMaster(last, 20_000);
     }

@@ -9,6 +9,7 @@ import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.ha.control.Call;
 import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.daemon.ha.model.Warning;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
@@ -40,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>A manual or forced failover may lose writes. Its timeline must report the loss.
  *   <li>An isolated asynchronous master that neither a hook nor a node fences may keep acknowledging writes. Readiness
- *       and the timeline must say "not fenced".
+ *       must have the warning {@code NOT_FENCED}, and the timeline the step of that name.
  *   <li>The maximum data loss does not count the writes that a master acknowledges while no node of the quorum reaches
  *       it. The timeline must report a loss; {@link Losses} checks its size.
  *   <li>After a restore, or a promotion or publication by hand, the old master is not fenced. If the operator promotes
@@ -68,6 +69,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Binary logs that were purged less than {@link #PURGE_NOTICE_MILLIS} before a repointing may go unnoticed.
  *   <li>A {@code STOP REPLICA} that overlaps with the leader's restart of the receiver may be undone. So may a
  *       {@code START REPLICA} that overlaps with a repointing; that replica must have a condition.
+ *   <li>A server with the master's data may be recorded as diverged if it shares its id with another server, or had the
+ *       master's id when the leader last read it. So may a server with suspect GTIDs.
  * </ol>
  */
 final class Safety {
@@ -401,6 +404,19 @@ final class Safety {
         }
     }
 
+    /** The operator follows the advice to rebuild a server. A working replica with the master's data needs none. */
+    void onAdvisedRebuild(SimServer server) {
+        ServerState recorded = sim.cluster().roles().of(server.address());
+        sim.check(
+                !server.replicatesFrom(sim.master())
+                        || server.differsFrom(sim.master())
+                        || server.lacksOwnTransactionsOf(sim.master())
+                        || recorded.isDiverged()
+                        || recorded.isIncomplete()
+                        || recorded.needsPurged(),
+                "L2: the status advises rebuilding the healthy " + server + ": " + sim.status());
+    }
+
     /** A rebuild has erased a server, and starts its replication afterwards. */
     void onErased(SimServer server) {
         onRebuild(server);
@@ -519,8 +535,7 @@ final class Safety {
             sim.check(
                     sim.setup.requiredAcks > 0
                             || (bound == null
-                                    ? (Liveness.warns(ready, "not fenced")
-                                            || Liveness.warns(ready, "would wait for the group's limit"))
+                                    ? (ready.has(Warning.Kind.NOT_FENCED) || ready.has(Warning.Kind.FAILOVER_LIMIT))
                                     : bound > 0 && sim.setup.hasFencingHook()),
                     "S2: readiness promises a bound without a fence, or does not warn: " + ready);
         }

@@ -285,7 +285,7 @@ class SemiSyncScenarioTest extends Scenario {
         startWithOneReplica(Setup.semiSync(version, 3));
         sim.run(1_500);
         assertThat(ready().candidate()).isEqualTo(db2.address());
-        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("it would commit alone"));
+        assertThat(ready().warningMessages()).anyMatch(warning -> warning.contains("it would commit alone"));
 
         db1.kill();
 
@@ -543,7 +543,7 @@ class SemiSyncScenarioTest extends Scenario {
                 "a warning",
                 15_000,
                 () -> sim.status().readiness() instanceof Readiness.Ready ready
-                        && ready.warnings().stream()
+                        && ready.warningMessages().stream()
                                 .anyMatch(text -> text.contains("too few replicas would send ACKs")));
     }
 }

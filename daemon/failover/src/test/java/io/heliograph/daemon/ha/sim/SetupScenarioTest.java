@@ -52,7 +52,7 @@ class SetupScenarioTest extends Scenario {
                 "readiness warns of no setting",
                 millis,
                 () -> sim.status().readiness() instanceof Readiness.Ready ready
-                        && ready.warnings().stream()
+                        && ready.warningMessages().stream()
                                 .allMatch(warning -> sim.setup.requiredAcks == 0 && warning.contains("not fenced"))
                         && hasShortTimeouts(db2)
                         && hasShortTimeouts(last));

@@ -8,15 +8,13 @@ import io.heliograph.command.Placement;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
-import io.heliograph.command.Verdict;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.control.Query;
-import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -57,7 +55,6 @@ final class SimOperator {
 
     private static final Pattern READS =
             Pattern.compile("^heliograph (cluster show|doctor|history) | -e '(show|select) ");
-    private static final Pattern START_ALL = Pattern.compile("Start (every replica that is|the servers that are) down");
 
     /** After a repair, the operator lets the status catch up, because the replicas of that server are affected, too. */
     private static final long REPAIR_MILLIS = 3_000;
@@ -69,8 +66,6 @@ final class SimOperator {
 
     /** Why the last switchover or failover was refused. */
     List<Blocker> refusal = List.of();
-
-    private ClusterStatus statusBeforeRepairs = ClusterStatus.INITIAL;
 
     private int interventions;
 
@@ -267,8 +262,7 @@ final class SimOperator {
         return worstFirst(status).map(ActiveCondition::remedy).anyMatch(remedy -> {
             List<SimServer> down = sim.servers.all().stream()
                     .filter(server -> !sim.leader().reaches(server))
-                    .filter(server -> remedy.step().matches("(Start|Repair the network to) " + server.address() + ".*")
-                            || START_ALL.matcher(remedy.step()).find())
+                    .filter(server -> asksToStart(remedy, server))
                     .toList();
             if (down.isEmpty()) {
                 return runSafeCommand(remedy);
@@ -560,9 +554,10 @@ final class SimOperator {
         if (hasRepaired) {
             return true; // the leader gets its turn first
         }
-        statusBeforeRepairs = sim.status();
         for (SimServer each : sim.servers.all()) {
-            if (each != master && master == sim.master() && repair(each, master)) {
+            if (each != master
+                    && master == sim.master()
+                    && (followAdviceOn(each) || restoreOwnSettings(each, master))) {
                 hasRepaired = true;
                 sim.run(REPAIR_MILLIS);
             }
@@ -587,36 +582,6 @@ final class SimOperator {
     private boolean ownsSemiSync() {
         return !sim.cluster().policy().isAutomatic()
                 || (mustTidy && !sim.cluster().policy().isLossless());
-    }
-
-    private boolean isShownToNeedPurged(SimServer server) {
-        return sim.status().conditions().stream()
-                .anyMatch(each -> each.kind() == Condition.PURGED_TRANSACTIONS
-                        && server.address().equals(each.server()));
-    }
-
-    private boolean isShownToBeEmpty(SimServer server) {
-        return sim.status().conditions().stream()
-                .anyMatch(each -> server.address().equals(each.server())
-                        && each.message().contains(ConditionText.NO_TRANSACTIONS));
-    }
-
-    /** A repair that the status does not ask for would hide a defect. */
-    private void checkIsShown(SimServer server) {
-        SimServer source = server.source();
-        // the replicas of a second or former master share its condition
-        sim.check(
-                Warnings.hasCondition(statusBeforeRepairs, server)
-                        || Warnings.hasCondition(sim.status(), server)
-                        || (source != null
-                                && !source.replicatesFrom(sim.master())
-                                && Warnings.hasCondition(sim.status(), source)),
-                "L2: " + server + " needs the operator, but has no condition: " + sim.status());
-    }
-
-    private boolean isIncomplete(SimServer server) {
-        return sim.cluster().roles().of(server.address()).isIncomplete()
-                || (sim.setup.canRebuild && server.transactions().isEmpty() && !server.isRunning());
     }
 
     /**
@@ -657,59 +622,95 @@ final class SimOperator {
         return true;
     }
 
-    private boolean repair(SimServer server, SimServer master) {
+    /** Compares the safe steps with those that {@link Advice} makes, so that their wording does not matter. */
+    private static boolean isOneOf(Remedy shown, Remedy... known) {
+        return Stream.of(known).anyMatch(each -> each.withoutLastResort().equals(shown.withoutLastResort()));
+    }
 
-        boolean sendsAcks = sim.setup.sendsAcks(server.index() + 1);
-        boolean hasFailedOnPurged = server.source() != null
-                && server.source().replicatesFrom(master)
-                && !server.isReceiverStarted()
-                && server.needsPurgedOf(server.source());
-        if (server.state() == SimServer.State.POWERED_OFF && sim.hooks.hasFenced(server)) {
-            checkIsShown(server);
+    private boolean asksToStart(Remedy remedy, SimServer server) {
+        HostPort master = sim.cluster().master().address();
+        return isOneOf(
+                        remedy,
+                        Advice.start(server.address()),
+                        Advice.reconnectReplica(server.address(), master),
+                        Advice.START_REPLICAS,
+                        Advice.findNewestServer(ALIAS))
+                || (server == sim.master()
+                        && sim.cluster().servers().stream()
+                                .anyMatch(replica -> isOneOf(remedy, Advice.startMasterFirst(replica, master))));
+    }
+
+    private boolean followAdviceOn(SimServer server) {
+        if (sim.cluster().roles().runningRebuild(server.address()).isPresent()) {
+            return superviseRebuild(server);
+        }
+        return worstFirst(sim.status())
+                .filter(each -> server.address().equals(each.server()))
+                .anyMatch(each -> perform(each.remedy(), server));
+    }
+
+    /** Takes the safe step, also if that is work on the server's host. The only last resort is a rebuild. */
+    private boolean perform(Remedy remedy, SimServer server) {
+        HostPort address = server.address();
+        if (isRebuild(remedy.action())) {
+            return replaceData(server);
+        } else if (isOneOf(remedy, Advice.start(address)) && !server.isRunning()) {
+            intervene("starts " + server);
             server.restart(true);
             return true;
-        } else if (sim.cluster().roles().runningRebuild(server.address()).isPresent()
-                || sim.rebuilds.isCopying(server)) {
-            return superviseRebuild(server);
-
-        } else if (server.differsFrom(master)
-                || server.lacksOwnTransactionsOf(master)
-                || isShownToNeedPurged(server)
-                || isShownToBeEmpty(server)
-                || hasFailedOnPurged
-                || isIncomplete(server)) {
-            checkIsShown(server);
-            if (sim.setup.canRebuild && startRebuild(server)) {
-                return superviseRebuild(server);
-            }
-            intervene("rebuilds " + server);
-            sim.safety.onRebuild(server);
-            server.rebuildFrom(master);
-            sim.erasures.onCopied(server);
-            RoleState roles = sim.cluster().roles();
-            if (roles.of(server.address()).isIncomplete()
-                    || !(roles.of(server.address()).verdict() instanceof Verdict.Consistent)) {
-                acceptData(server.address());
-            }
-        } else if (server.hasApplierError()) {
-            checkIsShown(server);
+        } else if (isOneOf(remedy, Advice.repairApplier(ALIAS, address))) {
             intervene("starts the applier of " + server);
             server.startApplier();
-            return true;
-        } else if (server.hasFailedOnEqualIds() && !server.hasTwin()) {
-            checkIsShown(server);
+            sim.run(REPAIR_MILLIS);
+            return !server.hasApplierError() || replaceData(server);
+        } else if (remedy.lastResort() != null && isRebuild(remedy.lastResort().action())) {
+            return replaceData(server);
+        } else if (isOneOf(remedy, Advice.repairReceiver(address))) {
             intervene("starts the receiver of " + server);
+            sim.safety.onStartedByOperator(server);
             server.startReceiver();
             return true;
-        } else if (server.isWritable() || !server.replicatesFrom(master) || (sendsAcks && server.source() != master)) {
-            if (server.isWritable() || !server.replicatesFrom(master)) {
-                checkIsShown(server);
-            }
+        }
+        return runSafeCommand(remedy);
+    }
+
+    private static boolean isRebuild(Remedy.@Nullable Action action) {
+        return action != null && action.kind() == Remedy.Action.Kind.REBUILD;
+    }
+
+    /** If the command cannot do it, takes the steps of {@code docs/runbooks/errant-transactions.md#rebuild-by-hand}. */
+    private boolean replaceData(SimServer server) {
+        sim.safety.onAdvisedRebuild(server);
+        if (sim.rebuilds.isCopying(server) || (sim.setup.canRebuild && startRebuild(server))) {
+            return superviseRebuild(server);
+        }
+        intervene("rebuilds " + server);
+        sim.safety.onRebuild(server);
+        server.rebuildFrom(sim.master());
+        sim.erasures.onCopied(server);
+        acceptData(server.address());
+        attach(server);
+        return true;
+    }
+
+    private void attach(SimServer server) {
+        sim.safety.onStartedByOperator(server);
+        String rejoin = "heliograph rejoin " + ALIAS + " " + server.address();
+        if (!run(rejoin) && followRefusal()) {
+            run(rejoin);
+        }
+    }
+
+    /** Restores what Heliograph does not manage. {@link Liveness} lists this among its exemptions. */
+    private boolean restoreOwnSettings(SimServer server, SimServer master) {
+        boolean sendsAcks = sim.setup.sendsAcks(server.index() + 1);
+        if (!server.replicatesFrom(master)) {
+            return false;
+        } else if (mustTidy && sendsAcks && server.source() != master) {
             intervene("detaches " + server);
-            server.killClients();
-            server.setWaitsForAcks(false);
-            server.beginReadOnly();
             server.changeSource(null);
+            attach(server);
+            return true;
         } else if (ownsSemiSync() && (server.waitsForAcks() || (sendsAcks && !server.isAcknowledging()))) {
             intervene("corrects semi-sync on " + server);
             server.setWaitsForAcks(false);
@@ -717,14 +718,7 @@ final class SimOperator {
             server.setSendsAcks(sendsAcks);
             server.startReceiver();
             return true;
-        } else {
-            return false;
         }
-        sim.safety.onStartedByOperator(server);
-        String rejoin = "heliograph rejoin " + ALIAS + " " + server.address();
-        if (!run(rejoin) && followRefusal()) {
-            run(rejoin);
-        }
-        return true;
+        return false;
     }
 }

@@ -113,7 +113,7 @@ class StatusScenarioTest extends Scenario {
         start(setup);
         cutFromMaster(db2);
         sim.run(15_000);
-        assertThat(ready().warnings()).anyMatch(warning -> warning.contains("for lack of a better candidate"));
+        assertThat(ready().warningMessages()).anyMatch(warning -> warning.contains("for lack of a better candidate"));
 
         db1.kill();
 
@@ -217,7 +217,7 @@ class StatusScenarioTest extends Scenario {
         last.setApplierBlocked(true);
         sim.run(15_000);
 
-        assertThat(ready().warnings())
+        assertThat(ready().warningMessages())
                 .anyMatch(warning -> warning.startsWith(last.address() + " sends ACKs, but lags"));
     }
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 @Tag("ha")
 class ServerCrashIT {
 
-    /** Otherwise, the replica of a {@link RealPair} gives up on a master that needs more than a second to start. */
+    /** Otherwise, the replica of a {@link RealPair} stops retrying if its master needs over a second to start. */
     private static final String KEEP_RETRYING = "--master-retry-count=100000";
 
     @Nested

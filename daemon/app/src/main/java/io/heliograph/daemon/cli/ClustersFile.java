@@ -238,7 +238,10 @@ final class ClustersFile {
 
     /** The block of the file for a canonical declaration. */
     static ObjectNode block(JsonNode declaration) {
-        ObjectNode block = declaration.<ObjectNode>deepCopy().retain("kind"); // it comes first
+        ObjectNode block = ApiClient.object();
+        if (declaration.has("kind")) {
+            block.set("kind", declaration.get("kind")); // it comes first
+        }
         declaration.properties().forEach(field -> block.set(key(field.getKey()), field.getValue()));
         JsonNode dataCentres = block.remove("data-centres");
         if (dataCentres != null) {

@@ -20,7 +20,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Consul's environment variables, and the names of services. */
 class ConsulStoreConfigurationTest {
 
-    private static final Path TLS = Path.of("../core/src/test/resources/tls").toAbsolutePath();
+    private static final Path TLS =
+            Path.of("../core/src/test/resources/tls").toAbsolutePath().normalize();
 
     @TempDir
     private Path directory;

@@ -2,6 +2,7 @@ package io.heliograph.it.stores;
 
 import static io.heliograph.it.stores.WriteSets.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.it.servers.EtcdServer;
@@ -91,5 +92,11 @@ class EtcdStoreIT extends ServerStoreContract {
                     writeManually(key, "1");
                     return changed.contains(key);
                 });
+    }
+
+    /** gRPC notices a closed connection on another thread. Until then, a write is sent, and is indeterminate. */
+    @Override
+    void awaitDisconnection(StoreAdapter adapter) {
+        assertThatThrownBy(() -> adapter.read(tree())).isInstanceOf(StoreException.class);
     }
 }

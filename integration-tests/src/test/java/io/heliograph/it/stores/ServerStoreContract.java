@@ -47,6 +47,9 @@ abstract class ServerStoreContract extends StoreAdapterContract {
 
     abstract RealServer server();
 
+    /** Returns when the adapter can tell that its connection has ended. Most adapters can do that at once. */
+    void awaitDisconnection(StoreAdapter adapter) {}
+
     @AfterAll
     void closeServer() {
         server().close();
@@ -60,6 +63,7 @@ abstract class ServerStoreContract extends StoreAdapterContract {
         server().stop();
         try {
             long start = System.nanoTime();
+            awaitDisconnection(impatient);
             assertThat(impatient.deliver(List.of(set)).get(0).type()).isEqualTo(StoreResult.Type.UNAVAILABLE);
             assertThat(another(TIMEOUT).deliver(batch(200, 1)))
                     .extracting(StoreResult::type)

@@ -439,6 +439,10 @@ public final class Controller {
                                         controller -> Optional.of(
                                                 controller.forecasts().unmetPrerequisites()))
                                 .orElse(List.of()),
+                        server -> ask(
+                                        alias,
+                                        controller -> controller.forecasts().hasDonor(server))
+                                .orElse(true),
                         monitor.demotionAge(alias),
                         context.state().isPausedByRestore())
                 .status(last, context.now().wall(), condition -> ask(

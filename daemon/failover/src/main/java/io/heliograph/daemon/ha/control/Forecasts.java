@@ -11,6 +11,7 @@ import io.heliograph.daemon.ha.model.Forecast.Reaction;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.plan.Holds;
+import io.heliograph.daemon.ha.rebuild.AutoRebuild;
 import io.heliograph.daemon.ha.reparent.Assessment;
 import io.heliograph.daemon.ha.reparent.Preflight;
 import io.heliograph.daemon.ha.status.FailoverOffer;
@@ -158,5 +159,12 @@ final class Forecasts {
                 .map(cluster -> observer.assess(context.state(), cluster, observer.view(cluster))
                         .handicaps())
                 .orElse(List.of());
+    }
+
+    /** See {@link AutoRebuild#hasDonor}. */
+    Optional<Boolean> hasDonor(HostPort server) {
+        return observer.cluster()
+                .map(cluster -> AutoRebuild.hasDonor(
+                        cluster, observer.view(cluster), server, context.now().millis()));
     }
 }

@@ -36,8 +36,8 @@ public final class Advice {
     public static final Remedy AWAIT_APPLIER = Remedy.of("Wait, and end any backup or lock that holds its applier up.");
     public static final Remedy AWAIT_REJOIN =
             Remedy.of("Wait for its rejoin, which is pending. A pause or maintenance delays it.");
-    public static final Remedy AWAIT_AUTO_REBUILD = Remedy.of(
-            "Wait for the automatic rebuild. It needs a healthy replica of the same release series, and hooks.pre-rebuild. A pause or maintenance delays it.");
+    public static final Remedy AWAIT_AUTO_REBUILD =
+            Remedy.of("Wait for the automatic rebuild. It needs hooks.pre-rebuild. A pause or maintenance delays it.");
     public static final Remedy REPAIR_HOOK = Remedy.of("Repair the hook. The leader runs it again.");
     public static final Remedy REPAIR_REPLICA = Remedy.of("Start or repair a replica.");
     public static final Remedy MASTER_FIRST = Remedy.of(

@@ -6,6 +6,9 @@ import io.heliograph.command.ServerState;
 import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -95,6 +98,21 @@ public final class AutoRebuild {
         return mayRetry && (cannotRejoin || roles.of(server).isIncomplete())
                 ? last.plan().automaticAttempt() + 1
                 : 0;
+    }
+
+    /**
+     * Whether a healthy replica has the release series of this server. Any release counts while the server is down.
+     *
+     * @param view this node's own reads or probes, because only those have the release
+     * @param millis the wall clock, in milliseconds since 1970
+     */
+    public static boolean hasDonor(RegisteredCluster cluster, ClusterView view, HostPort server, long millis) {
+        ProbeResult recipient = view.actual(server);
+        return view.reachable().stream()
+                .filter(Candidates.forSwitchover(cluster, view, millis)::canBeCopied)
+                .map(donor -> view.get(donor).server().flavor())
+                .anyMatch(donor ->
+                        !recipient.isReachable() || recipient.server().flavor().acceptsCopyOf(donor, false));
     }
 
     /** Whether the server's last rebuild, if it has had one, has completed. */

@@ -34,7 +34,6 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.RebuildJob;
 import io.heliograph.daemon.ha.model.SaveResult;
 import io.heliograph.daemon.ha.plan.Action;
-import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.Holds;
 import io.heliograph.daemon.ha.plan.Leader;
 import io.heliograph.daemon.ha.topology.Divergence;
@@ -185,8 +184,7 @@ public final class Rebuilding {
                 && (recipient.isReachable()
                         ? !recipient.writable()
                         : isStopped() && state.of(server).isIncomplete())
-                && view.reachable().stream()
-                        .anyMatch(Candidates.forSwitchover(cluster, view, now.millis())::canBeCopied);
+                && AutoRebuild.hasDonor(cluster, view, server, now.millis());
     }
 
     /** It begins despite a lasting blocker, such as a missing plugin, so that its failure names the cause. */

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  * @param handicaps what would keep an automatic failover from finishing its work, without keeping it from starting
  * @param fullServers see {@link ConnectionUsage#conditions}
  * @param unmetPrerequisites see {@link Prerequisites#conditions}
+ * @param hasDonor see {@link AutoRebuild#hasDonor}
  * @param demotionAge time since the running switchover or failover began
  * @param isPausedByRestore whether the log may be too old to prove that a failover loses nothing
  */
@@ -53,6 +55,7 @@ public record Conditions(
         List<Blocker> handicaps,
         List<ActiveCondition> fullServers,
         List<ActiveCondition> unmetPrerequisites,
+        Predicate<HostPort> hasDonor,
         Duration demotionAge,
         boolean isPausedByRestore) {
 
@@ -238,6 +241,8 @@ public record Conditions(
             return fault;
         } else if (!cluster.roles().of(server).hasNoAcknowledgedLoss()) {
             return fault.withFact(RebuildText.NOT_AUTOMATIC);
+        } else if (!hasDonor.test(server)) {
+            return fault.withFact(RebuildText.NO_HEALTHY_REPLICA);
         }
         return AutoRebuild.hasNoUnfinishedRebuild(cluster.roles(), server)
                 ? fault.withRemedy(Advice.AWAIT_AUTO_REBUILD)

@@ -685,6 +685,17 @@ class RebuildScenarioTest extends Scenario {
     }
 
     @Test
+    void when_no_replica_has_the_release_of_an_errant_old_master_then_the_advice_is_a_manual_rebuild() {
+        startWithErrantOldMaster(
+                three(MARIADB).version(2, SimServer.NEWER_MARIADB).autoRebuild());
+        sim.run(5_000);
+
+        assertThat(awaitText(Condition.ERRANT_TRANSACTIONS, 20_000))
+                .containsIgnoringCase(RebuildText.NO_HEALTHY_REPLICA)
+                .contains("heliograph rebuild");
+    }
+
+    @Test
     void when_a_save_fails_then_the_timeline_has_its_cause_and_nothing_is_erased() {
         startWithErrantOldMaster(three(MARIADB));
         sim.rebuilds.saveFailure = "too little disk space";

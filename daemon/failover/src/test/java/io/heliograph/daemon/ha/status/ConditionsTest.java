@@ -80,6 +80,7 @@ class ConditionsTest {
                         List.of(),
                         List.of(),
                         List.of(),
+                        server -> true,
                         Duration.ofSeconds(seconds),
                         false)
                 .status(ClusterStatus.INITIAL, Instant.EPOCH, condition -> condition);
@@ -160,7 +161,8 @@ class ConditionsTest {
         Readiness paused = new Readiness.Blocked(
                 List.of(new Blocker(Blocker.Kind.PAUSED, null, "restored", Advice.RESUME_AFTER_RESTORE)));
 
-        Remedy remedy = new Conditions(cluster, dead, paused, List.of(), List.of(), List.of(), Duration.ZERO, true)
+        Remedy remedy = new Conditions(
+                        cluster, dead, paused, List.of(), List.of(), List.of(), server -> true, Duration.ZERO, true)
                 .status(ClusterStatus.INITIAL, Instant.EPOCH, condition -> condition)
                 .worst()
                 .remedy();

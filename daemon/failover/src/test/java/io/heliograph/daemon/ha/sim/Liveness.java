@@ -17,6 +17,7 @@ import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Warning;
 import io.heliograph.fsm.RegisteredCluster;
+import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Set;
@@ -101,6 +102,9 @@ final class Liveness {
     private static final int MAX_COMMANDS = 5;
 
     private final Simulation sim;
+
+    /** The servers that really had errant transactions when the status showed them, and that are still diverged. */
+    private final Set<SimServer> diverged = new HashSet<>();
 
     private int checkedFailovers;
 
@@ -456,10 +460,19 @@ final class Liveness {
                 && blocked.blockers().stream().allMatch(each -> each.kind() == Blocker.Kind.COOLDOWN);
     }
 
+    /** Returns whether it has had errant transactions. Its verdict stays if a crash discards them with its relay log. */
+    private boolean noteDivergence(SimServer server) {
+        if (server.hasMoreThan(sim.master())) {
+            diverged.add(server);
+        }
+        return diverged.contains(server);
+    }
+
     private boolean awaitsManualRebuild(SimServer server) {
+        diverged.removeIf(each -> !sim.cluster().roles().of(each.address()).isDiverged());
         return sim.status().conditions().stream()
                         .anyMatch(each -> server.address().equals(each.server())
-                                && ((each.kind() == Condition.ERRANT_TRANSACTIONS && server.hasMoreThan(sim.master()))
+                                && ((each.kind() == Condition.ERRANT_TRANSACTIONS && noteDivergence(server))
                                         || (each.kind() == Condition.PURGED_TRANSACTIONS
                                                 && server.needsPurgedOf(sim.master()))))
                 && !sim.erasures.isDueAutomatically(server);

@@ -657,7 +657,8 @@ final class SimOperator {
         } else if (isOneOf(remedy, Advice.start(address)) && !server.isRunning()) {
             intervene("starts " + server);
             server.restart(true);
-            return true;
+            // the runbook dead-replica says to rebuild a server that does not start
+            return server.isRunning() || replaceData(server);
         } else if (isOneOf(remedy, Advice.repairApplier(ALIAS, address))) {
             intervene("starts the applier of " + server);
             server.startApplier();

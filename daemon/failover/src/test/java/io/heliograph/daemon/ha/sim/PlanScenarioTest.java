@@ -2,6 +2,10 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.KnownServer;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.plan.Candidates;
@@ -10,11 +14,17 @@ import io.heliograph.daemon.ha.plan.Loss;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.plan.Situation;
 import io.heliograph.daemon.ha.topology.DataLoss;
+import io.heliograph.daemon.ha.topology.KnownServers;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.fsm.RegisteredCluster;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The {@link FailoverPlan} for the second failover of a cluster whose first master is still dead. */
 @Tag("ci")
@@ -125,5 +135,174 @@ class PlanScenarioTest extends Scenario {
 
         assertThat(first.kind()).isEqualTo(Blocker.Kind.DATA_CHANGED);
         assertThat(lastResortOf(first.remedy())).isEqualTo("heliograph unsafe accept-data orders db4:3306");
+    }
+
+    // ---- writes that only one server has
+
+    private void leaveLastWritesOn(SimServer holder) {
+        sim.servers.all().stream().filter(each -> each != holder).forEach(each -> each.setReceiveLag(HOUR));
+        sim.run(1_000);
+    }
+
+    private FailoverPlan manualPlan(boolean isForced) {
+        return plan(sim.operator.read(), Request.failover(sim.db(3).address(), isForced, ""));
+    }
+
+    private void expectBlockerOn(SimServer server, FailoverPlan plan) {
+        assertThat(plan.blockers()).extracting(Blocker::server).contains(server.address());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"detached", "promoted", "dead", "restarted", "delayed"})
+    void when_the_replica_with_the_last_writes_cannot_pass_them_on_then_no_other_one_is_promoted(String state) {
+        last.setDelay(state.equals("delayed") ? HOUR : 0);
+        leaveLastWritesOn(last);
+        db2.kill();
+
+        switch (state) {
+            case "detached" -> last.changeSource(null);
+            case "promoted" -> sim.operator.promoteByHand(last, false);
+            case "dead" -> last.kill();
+            case "restarted" -> last.restart(false);
+            default -> {}
+        }
+
+        expectBlockerOn(last, automaticPlan());
+        expectBlockerOn(last, manualPlan(false));
+        assertThat(automaticPlan().loss().kind()).isEqualTo(Loss.Kind.UNKNOWN);
+    }
+
+    @Test
+    void when_a_promoted_replica_has_no_writes_of_its_own_yet_then_it_still_blocks_the_failover() {
+        db2.kill();
+        sim.operator.promoteByHand(last, false);
+
+        for (FailoverPlan plan : List.of(automaticPlan(), manualPlan(false))) {
+            assertThat(plan.blockers()).extracting(Blocker::kind).contains(Blocker.Kind.SPLIT_BRAIN);
+        }
+    }
+
+    @Test
+    void when_a_receiver_still_runs_then_the_old_master_is_not_fenced_yet() {
+        db2.freeze();
+        sim.db(3).stopReceiver();
+
+        assertThat(automaticPlan().remainingAcks()).extracting(Blocker::server).containsExactly(last.address());
+    }
+
+    @Test
+    void when_only_the_read_only_master_has_the_last_writes_then_a_failover_needs_force_and_reports_them() {
+        sim.servers.all().forEach(SimServer::stopReceiver);
+        sim.run(8_000);
+        db2.beginReadOnly();
+
+        expectBlockerOn(db2, manualPlan(false));
+        assertThat(manualPlan(true).loss().kind()).isEqualTo(Loss.Kind.BOUNDED);
+        assertThat(manualPlan(true).loss().transactions().size())
+                .isEqualTo(db2.missingOn(sim.db(3)).size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_the_master_has_committed_alone_then_a_manual_failover_keeps_the_writes_of_a_replica_outside_the_set(
+            boolean isDetached) {
+        sim.operator.pause(last, HOUR);
+        sim.expect("db4 leaves the set", 8_000, () -> !stateOf(last).isInSemiSyncSet());
+        last.setDelay(isDetached ? 0 : HOUR);
+        leaveLastWritesOn(last);
+        sim.run(8_000);
+        db2.kill();
+        if (isDetached) {
+            last.changeSource(null);
+        }
+
+        expectBlockerOn(last, manualPlan(false));
+        last.kill();
+        expectBlockerOn(last, manualPlan(false));
+    }
+
+    @Test
+    void when_the_master_has_committed_alone_then_a_manual_failover_waits_for_a_diverged_replica() {
+        last.writeAsAdmin(transaction -> {});
+        sim.expect("db4 leaves the set", 10_000, () -> !stateOf(last).isInSemiSyncSet());
+        leaveLastWritesOn(last);
+        sim.run(8_000);
+
+        db2.kill();
+        last.kill();
+
+        expectBlockerOn(last, manualPlan(false));
+    }
+
+    @Test
+    void when_a_replica_is_to_be_rebuilt_but_is_still_in_the_set_then_its_writes_are_kept() {
+        start(Setup.semiSync(MYSQL, 3).rebuild());
+        leaveLastWritesOn(last);
+
+        heliograph("rebuild orders db3:3306 --donor db1:3306");
+        db1.kill();
+
+        sim.expectAlways("no master lacks the writes of db3", 10_000, () -> !last.hasMoreThan(sim.master()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"a:1-1000, 6, false", "a:1-990, 6, false", "a:1-400, 6, true", "a:1-1000, 5, true", "a:1-20000, 6, true"
+    })
+    void when_a_restarted_server_has_quite_other_data_than_the_log_knows_then_it_counts_as_another_server(
+            String position, int starts, boolean isOther) {
+        KnownServer known = KnownServers.entryOf(
+                last.address(), ServerStatus.of("a", "1", 5, 0, GtidSet.parse("a:1-1000"), GtidSet.NONE));
+        RegisteredCluster cluster = sim.cluster()
+                .withMonitoring(sim.cluster().monitoring().orElseThrow().withKnown(List.of(), List.of(known)));
+        ServerStatus restarted = ServerStatus.of("a", "2", starts, 0, GtidSet.parse(position), GtidSet.NONE);
+
+        assertThat(Replicas.hasChangedIdentity(cluster, last.address(), Map.of(last.address(), restarted)))
+                .isEqualTo(isOther);
+    }
+
+    // ---- advice to choose a master by hand
+
+    private boolean isLosslessAsMaster(SimServer server) {
+        return FailoverPlan.isLosslessAsMaster(sim.cluster(), sim.operator.read(), server.address());
+    }
+
+    @Test
+    void when_another_server_is_writable_newer_or_down_then_no_master_is_called_lossless() {
+        leaveLastWritesOn(last);
+        sim.applications.isIdle = true;
+        sim.run(100);
+        assertThat(isLosslessAsMaster(last)).isFalse();
+
+        db2.beginReadOnly();
+        assertThat(isLosslessAsMaster(last)).isTrue();
+        assertThat(isLosslessAsMaster(sim.db(3))).isFalse();
+
+        sim.db(3).kill();
+        assertThat(isLosslessAsMaster(last)).isFalse();
+    }
+
+    @Test
+    void when_the_master_has_not_flushed_its_commits_then_equal_servers_do_not_prove_that_nothing_is_lost() {
+        db2.flushesCommits = false;
+        sim.applications.isIdle = true;
+        sim.run(3_000);
+
+        db2.restart(true);
+
+        assertThat(isLosslessAsMaster(db2)).isFalse();
+    }
+
+    @Test
+    void when_a_durable_master_returns_without_commits_that_a_probe_has_seen_then_the_loss_is_reported() {
+        sim.servers.all().forEach(SimServer::stopReceiver);
+        sim.run(10_000);
+        heliograph("resume orders");
+
+        db2.truncate(20);
+        db2.restart(true);
+        sim.safety.onWritableByHand(db2); // its disk has lost flushed writes, which no failover could keep
+
+        sim.expect("db2 resumes", 20_000, db2::isWritable);
+        assertThat(steps(Step.Type.DATA_LOSS)).contains("has lost at least");
     }
 }

@@ -95,7 +95,7 @@ final class SimConnections {
                 () -> !sim.servers.isDown(address) && responds(server),
                 start + timeoutMillis,
                 () -> {
-                    Outcome<T> outcome = server.isRunning() ? read.get() : Outcome.refused();
+                    Outcome<T> outcome = server.isRunning() && !server.rejectsNodes ? read.get() : Outcome.refused();
                     process.after(sim.latency(server), () -> done.accept(outcome));
                 },
                 timeOut);

@@ -233,6 +233,9 @@ public final class SimServer {
 
     // faults and options
     final SimConnectionLimit connectionLimit = new SimConnectionLimit();
+    /** Whether a firewall rejects the nodes' queries, so that its port seems closed. */
+    boolean rejectsNodes;
+
     boolean flushesCommits = true;
     boolean truncatesAtRecovery;
 

@@ -317,7 +317,8 @@ public sealed interface Command {
      * Records an operator's acknowledgement.
      *
      * @param server drops the recorded identity and position of this server, so that its current data is accepted; null
-     *     ends the cooldown and the warning of a rejected publish instead, also for an unmonitored cluster
+     *     ends the cooldown, the warning of a rejected publish and each unreviewed loss instead, also for an
+     *     unmonitored cluster
      */
     record Acknowledge(String alias, @Nullable HostPort server) implements Command {}
 

@@ -7,5 +7,8 @@ package io.heliograph.command;
  * @param count the number of those transactions
  * @param isExact false if the server may have restarted, which can remove further transactions from its binary log,
  *     or if the new master has reused some of the GTIDs
+ * @param saved where a rebuild has saved them, in the words of its timeline; empty until then
+ * @param measuredAt in milliseconds since 1970, by the leader's clock
  */
-public record MeasuredLoss(String gtids, long count, boolean isExact) {}
+public record MeasuredLoss(
+        String gtids, long count, boolean isExact, LossFinding finding, String saved, long measuredAt) {}

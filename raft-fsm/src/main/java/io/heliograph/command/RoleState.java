@@ -167,6 +167,11 @@ public record RoleState(long version, Protection protection, MasterState master,
         return next;
     }
 
+    /** The operator has acknowledged every loss; see {@link ServerState#hasUnreviewedLoss}. */
+    public RoleState withReviewedLosses() {
+        return withEach(all(ServerState::hasUnreviewedLoss), its -> its.with(new NoLossProof.Refuted(true)));
+    }
+
     public RoleState withRebuild(HostPort server, @Nullable Rebuild rebuild) {
         return with(server, its -> its.withRebuild(rebuild));
     }
@@ -266,6 +271,7 @@ public record RoleState(long version, Protection protection, MasterState master,
                     : old.verdict();
             next = next.with(server, its -> its.with(verdict)
                     .withId("", old.identity().acceptedGtids())
+                    .with(old.hasUnreviewedLoss() ? old.noLossProof() : NoLossProof.UNPROVEN)
                     .withIncomplete(old.isIncomplete())
                     .withRebuild(old.rebuild())
                     .withMissingSchemas(old.missingSchemas().outdated()));
@@ -313,6 +319,7 @@ public record RoleState(long version, Protection protection, MasterState master,
                 .with(promoted, its -> ServerState.INITIAL
                         .withId(its.identity().id(), its.identity().acceptedGtids())
                         .withStartsWithAcks(its.startsWithAcks())
+                        .with(its.hasUnreviewedLoss() ? its.noLossProof() : NoLossProof.UNPROVEN)
                         .withRebuild(rebuild))
                 .withMasterState(its -> MasterState.INITIAL.withSemiSyncLeftOn(its.isSemiSyncLeftOn()))
                 .with(Protection.UNPROTECTED);
@@ -325,7 +332,7 @@ public record RoleState(long version, Protection protection, MasterState master,
                 .limit(Monitoring.MAX_SERVERS)
                 .toList();
         return server.withNeedsPurged(false)
-                .with(NoLossProof.UNPROVEN)
+                .with(server.noLossProof() instanceof NoLossProof.Refuted refuted ? refuted : NoLossProof.UNPROVEN)
                 .withRelayLog(RelayLog.EMPTY)
                 .inSemiSyncSet(
                         server.isInSemiSyncSet() || server.formerSources().contains(promoted))

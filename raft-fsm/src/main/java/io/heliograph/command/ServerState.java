@@ -114,22 +114,53 @@ public record ServerState(
         ABANDONED_CLONE
     }
 
-    /** The stages of the proof that no application was told of the transactions that only this server has. */
+    /**
+     * The stages of the proof that no application was told of the transactions that only this server has. A lossless
+     * failover is not enough, because a server can release a commit that has no ACK.
+     */
     public sealed interface NoLossProof {
 
         NoLossProof UNPROVEN = new Unproven();
+
+        /** What the evidence shows so far. */
+        default LossFinding finding() {
+            return LossFinding.UNKNOWN;
+        }
 
         record Unproven() implements NoLossProof {}
 
         /**
          * A lossless failover has replaced the server, and no leader has seen it read-only.
          *
-         * @param wasSeenAwaitingAcks whether the replaced process has been seen again, still waiting for ACKs
+         * @param mayHaveKilledClients whether a fence may have begun, which raises the count of commits without an ACK
+         * @param baseline that count while the new master still had all of this server's transactions; null if unknown
          */
-        record UntilFenced(boolean wasSeenAwaitingAcks) implements NoLossProof {}
+        record UntilFenced(boolean mayHaveKilledClients, @Nullable Long baseline) implements NoLossProof {}
 
-        /** @param fencedGtids its GTID set when a leader first saw it read-only; the proof covers no later write */
-        record Proven(String fencedGtids) implements NoLossProof {}
+        /**
+         * The server is read-only, and nothing shows that it has released a commit.
+         *
+         * @param fencedGtids its GTID set when a leader first saw it read-only; the proof covers no later write
+         * @param isProven false if the count of commits without an ACK is missing, or was reset
+         */
+        record Fenced(String fencedGtids, boolean isProven) implements NoLossProof {
+            @Override
+            public LossFinding finding() {
+                return isProven ? LossFinding.NOT_ACKNOWLEDGED : LossFinding.UNKNOWN;
+            }
+        }
+
+        /**
+         * The server has completed commits without an ACK, and has transactions that the cluster lacks.
+         *
+         * @param isReviewed whether the operator has run {@code heliograph acknowledge} since
+         */
+        record Refuted(boolean isReviewed) implements NoLossProof {
+            @Override
+            public LossFinding finding() {
+                return LossFinding.POSSIBLY_ACKNOWLEDGED;
+            }
+        }
     }
 
     // ---- identity and verdict
@@ -280,7 +311,7 @@ public record ServerState(
                 || startsReceiver()
                 || startsApplier()
                 || hasAbandonedClone()
-                || hasNoAcknowledgedLoss()
+                || isReplacedLosslessly()
                 || (data.rebuild != null && data.rebuild.isRunning());
     }
 
@@ -330,9 +361,14 @@ public record ServerState(
         return data.completeness == Completeness.ABANDONED_CLONE;
     }
 
-    /** Whether the proof of {@link NoLossProof} holds so far. */
-    public boolean hasNoAcknowledgedLoss() {
-        return !(data.noLossProof instanceof NoLossProof.Unproven);
+    /** Whether a lossless failover has replaced it, and no evidence contradicts that; see {@link NoLossProof}. */
+    public boolean isReplacedLosslessly() {
+        return data.noLossProof instanceof NoLossProof.UntilFenced || data.noLossProof instanceof NoLossProof.Fenced;
+    }
+
+    /** Whether its proof is {@link NoLossProof.Refuted}, and the operator has yet to acknowledge that. */
+    public boolean hasUnreviewedLoss() {
+        return data.noLossProof instanceof NoLossProof.Refuted refuted && !refuted.isReviewed;
     }
 
     public NoLossProof noLossProof() {
@@ -367,8 +403,11 @@ public record ServerState(
         return with(new Data(next, data.noLossProof, data.missingSchemas, data.rebuild));
     }
 
+    /** Keeps an unreviewed loss, so that neither a rebuild nor a change of master hides it. */
     public ServerState with(NoLossProof next) {
-        return with(new Data(data.completeness, next, data.missingSchemas, data.rebuild));
+        return hasUnreviewedLoss() && !(next instanceof NoLossProof.Refuted)
+                ? this
+                : with(new Data(data.completeness, next, data.missingSchemas, data.rebuild));
     }
 
     private ServerState with(Rejoin next) {

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param by the caller; empty if unknown
  * @param timeline of a switchover or failover, unless {@link MasterHistory} has dropped it; otherwise empty
  * @param loss null until the old master of a failover has returned
+ * @param lossRevision the {@link Revision#value} of the log entry that has last recorded the loss; 0 without one
  */
 public record MasterChange(
         String alias,
@@ -30,14 +31,16 @@ public record MasterChange(
         long decidedAt,
         String by,
         List<Step> timeline,
-        @Nullable MeasuredLoss loss) {
+        @Nullable MeasuredLoss loss,
+        long lossRevision) {
 
     MasterChange with(List<Step> steps) {
-        return new MasterChange(alias, kind, from, to, reason, revision, decidedAt, by, steps, loss);
+        return new MasterChange(alias, kind, from, to, reason, revision, decidedAt, by, steps, loss, lossRevision);
     }
 
-    MasterChange with(MeasuredLoss measured) {
-        return new MasterChange(alias, kind, from, to, reason, revision, decidedAt, by, timeline, measured);
+    MasterChange with(MeasuredLoss measured, Revision recorded) {
+        return new MasterChange(
+                alias, kind, from, to, reason, revision, decidedAt, by, timeline, measured, recorded.value());
     }
 
     /** How the master was changed. */

@@ -3,6 +3,7 @@ package io.heliograph.fsm;
 import io.heliograph.command.Command.RecordLoss;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
+import io.heliograph.kv.Revision;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -66,12 +67,13 @@ public final class MasterHistory {
     }
 
     /** Returns whether that has changed an entry. */
-    boolean recordLoss(RecordLoss command) {
+    boolean recordLoss(RecordLoss command, Revision recorded) {
         List<MasterChange> before = history;
         history = before.stream()
                 .map(each -> each.revision().value() == command.revision()
                                 && each.alias().equals(command.alias())
-                        ? each.with(command.loss())
+                                && !command.loss().equals(each.loss())
+                        ? each.with(command.loss(), recorded)
                         : each)
                 .toList();
         return !history.equals(before);

@@ -125,7 +125,8 @@ final class Publisher {
                             command.decidedAt(),
                             by,
                             reparent == null ? List.of() : reparent.timeline(),
-                            null));
+                            null,
+                            0));
         }
         publishedHeads.addAll(heads);
         if (isChange) {

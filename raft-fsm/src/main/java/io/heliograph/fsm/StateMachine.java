@@ -41,6 +41,7 @@ import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.RoleState;
 import io.heliograph.fsm.CommandResult.Done;
+import io.heliograph.kv.Revision;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -212,7 +213,8 @@ public final class StateMachine {
             case REJOIN -> ServerCommands.rejoin(now, (Rejoin) command);
             case DECLARE_STOPPED -> ServerCommands.declareStopped(now, (DeclareStopped) command);
             case RELEASE_FAILOVERS -> reparents.release(now, (ReleaseFailovers) command);
-            case RECORD_LOSS -> withoutKeys(now.history().recordLoss((RecordLoss) command));
+            case RECORD_LOSS -> withoutKeys(
+                    now.history().recordLoss((RecordLoss) command, Revision.of(now.epoch(), index)));
             case PAUSE -> reparents.pause(now, (Pause) command, by);
             case SUBMIT_MASTERS -> masters.submit(now, index, (SubmitMasters) command);
             case REMOVE_CLUSTER -> clusters.remove(now, index, (RemoveCluster) command);

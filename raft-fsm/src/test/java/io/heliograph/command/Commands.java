@@ -101,7 +101,7 @@ final class Commands {
                             new ServerState.PendingWork(ServerState.Rejoin.NEEDS_PURGED, true, false, true),
                             new ServerState.Data(
                                     Completeness.ABANDONED_CLONE,
-                                    new NoLossProof.Proven("0-1:1-9"),
+                                    new NoLossProof.Fenced("0-1:1-9", true),
                                     new MissingSchemas("1700000002", List.of("shop"), 3, true),
                                     new Rebuild(
                                             8,
@@ -116,7 +116,7 @@ final class Commands {
                     ServerState.INITIAL
                             .with(new Verdict.Unchecked("0-2:5-7"))
                             .with(Replacement.UNFENCED)
-                            .with(new NoLossProof.UntilFenced(true))
+                            .with(new NoLossProof.UntilFenced(true, 7L))
                             .withIncomplete(true)
                             .rejoining()));
 
@@ -171,7 +171,8 @@ final class Commands {
         examples.add(new BeginReparent(
                 "orders", 1_099_511_627_778L, REPARENT, 1_700_000_000_000L, FailoverLimit.DEFAULT, true));
         examples.add(new Command.ReleaseFailovers(List.of("orders", "users"), 1_700_000_000_000L));
-        examples.add(new Command.RecordLoss("orders", 1_099_511_627_778L, new MeasuredLoss("0-1:8-9", 2, true)));
+        examples.add(new Command.RecordLoss(
+                "orders", 1_099_511_627_778L, new MeasuredLoss("0-1:8-9", 2, true, LossFinding.UNKNOWN, "", 0)));
         examples.add(new PromoteMaster(
                 7,
                 new SetMaster("orders", "mysql/master", IPV4, null, false, "", 1_700_000_000_000L, 0),
@@ -327,7 +328,9 @@ final class Commands {
                         Command.RecordLoss.class,
                         Combinators.combine(Arbitraries.longs(), names())
                                 .as((number, gtids) -> new Command.RecordLoss(
-                                        gtids, number, new MeasuredLoss(gtids, number, number % 2 == 0)))),
+                                        gtids,
+                                        number,
+                                        new MeasuredLoss(gtids, number, number % 2 == 0, LossFinding.UNKNOWN, "", 0)))),
                 Map.entry(Command.DeclareCluster.class, names().map(Command.DeclareCluster::new)),
                 Map.entry(
                         Command.BeginRebuild.class,
@@ -533,9 +536,11 @@ final class Commands {
                 Arbitraries.of(Verdict.Cause.values()).map(cause -> new Verdict.Diverged(cause, "a:3-4")));
         Arbitrary<NoLossProof> proofs = Arbitraries.of(
                 NoLossProof.UNPROVEN,
-                new NoLossProof.UntilFenced(false),
-                new NoLossProof.UntilFenced(true),
-                new NoLossProof.Proven("a:1-9"));
+                new NoLossProof.UntilFenced(false, null),
+                new NoLossProof.UntilFenced(true, 7L),
+                new NoLossProof.Fenced("a:1-9", false),
+                new NoLossProof.Refuted(false),
+                new NoLossProof.Refuted(true));
         return Combinators.combine(
                         verdicts,
                         proofs,

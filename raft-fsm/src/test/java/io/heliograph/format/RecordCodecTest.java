@@ -3,6 +3,7 @@ package io.heliograph.format;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.heliograph.command.LossFinding;
 import io.heliograph.net.HostPort;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -51,9 +52,16 @@ class RecordCodecTest {
 
     @Test
     void when_only_the_record_has_changed_then_there_is_no_codec() {
-        record Renamed(String gtids, long count, boolean isPrecise) {}
-        record Narrowed(String gtids, int count, boolean isExact) {}
-        record MadeNullable(@Nullable String gtids, long count, boolean isExact) {}
+        record Renamed(
+                String gtids, long count, boolean isPrecise, LossFinding finding, String saved, long measuredAt) {}
+        record Narrowed(String gtids, int count, boolean isExact, LossFinding finding, String saved, long measuredAt) {}
+        record MadeNullable(
+                @Nullable String gtids,
+                long count,
+                boolean isExact,
+                LossFinding finding,
+                String saved,
+                long measuredAt) {}
 
         Map.of(
                         Renamed.class,

@@ -7,6 +7,7 @@ import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.LossFinding;
 import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
@@ -82,7 +83,7 @@ class StateMachineBatchTest {
     @Test
     void when_the_loss_of_one_change_of_a_batch_is_recorded_then_the_others_have_none() {
         apply(promotion("a"), promotion("b"));
-        MeasuredLoss loss = new MeasuredLoss("0-1:8-9", 2, true);
+        MeasuredLoss loss = new MeasuredLoss("0-1:8-9", 2, true, LossFinding.UNKNOWN, "", 0);
 
         m.applyAt(5, new Command.RecordLoss("b", Machine.revision(4).value(), loss));
 

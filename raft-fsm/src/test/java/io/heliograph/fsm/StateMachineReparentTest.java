@@ -12,6 +12,7 @@ import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.LossFinding;
 import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
@@ -825,7 +826,7 @@ class StateMachineReparentTest {
     @Test
     void when_a_loss_is_recorded_then_its_history_entry_keeps_it_through_later_steps_and_a_snapshot() {
         runUntil(Kind.MANUAL_FAILOVER, Phase.REPOINTING);
-        MeasuredLoss loss = new MeasuredLoss("0-1:8-9", 2, true);
+        MeasuredLoss loss = new MeasuredLoss("0-1:8-9", 2, true, LossFinding.UNKNOWN, "", 0);
 
         m.done(new Command.RecordLoss("orders", cluster().revision().value(), loss));
         advance(Phase.DONE);
@@ -834,5 +835,21 @@ class StateMachineReparentTest {
         assertThat(m.machine.state().history().all())
                 .extracting(MasterChange::loss)
                 .containsExactly(loss);
+    }
+
+    @Test
+    void when_a_proof_is_refuted_then_only_an_acknowledgement_of_the_cluster_ends_the_unreviewed_loss() {
+        runUntil(Kind.MANUAL_FAILOVER, Phase.REPOINTING);
+        HostPort old = cluster().reparentOrNull().from();
+        m.done(new Command.SetRoleState(
+                "orders", cluster().revision().value(), cluster().roles().with(old, its -> its.rejoining()
+                        .with(new ServerState.NoLossProof.Refuted(false)))));
+
+        m.done(new Command.AbortReparent("orders", null, 1, 0));
+        m.done(new Command.Acknowledge("orders", old));
+        assertThat(cluster().roles().restored().of(old).hasUnreviewedLoss()).isTrue();
+
+        m.done(new Command.Acknowledge("orders", null));
+        assertThat(cluster().roles().of(old).noLossProof()).isEqualTo(new ServerState.NoLossProof.Refuted(true));
     }
 }

@@ -103,7 +103,8 @@ class StateMachineTest {
                         1234,
                         "",
                         List.of(),
-                        null));
+                        null,
+                        0));
         assertThat(m.events)
                 .containsExactly("changed mysql/master/orders 1", "changed mysql/master/orders 2", "masterChanged 2");
     }

@@ -346,8 +346,9 @@ class SideEffectsIT {
                 .until(() -> isProbed.call() && connections.call() == 12);
         try (AdminConnections admin = new AdminConnections(probe, alias -> null)) {
             assertThat(admin.readLocked("orders", address(1)).message()).isEmpty();
-            assertThat(admin.execute("orders", address(1), new Operation.Fence(), () -> true))
-                    .isEqualTo(Outcome.ok(true));
+            assertThat(admin.execute("orders", address(1), new Operation.Fence(), () -> true)
+                            .state())
+                    .isEqualTo(Outcome.State.OK);
         }
     }
 

@@ -8,6 +8,7 @@ import io.heliograph.daemon.db.Operation.Acks;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.Outcome.State;
 import io.heliograph.daemon.ha.sim.SimServers;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -59,16 +60,31 @@ abstract class OperationContract extends ServerContract {
         enableSemiSync();
         succeed(2, new Operation.StopReceiver(false));
         CompletableFuture<Boolean> waiting = beginWaitingCommit(1);
+        long withoutAck = servers.read(1).commitsWithoutAck();
 
-        succeed(1, new Operation.Fence());
+        assertThat(run(1, new Operation.Fence())).isEqualTo(Outcome.ok(withoutAck));
 
         assertThat(servers.read(1).isWritable()).isFalse();
+        assertThat(servers.read(1).commitsWithoutAck()).isGreaterThan(withoutAck);
         awaitResult(waiting, false);
         servers.eventually(
                 () -> assertThat(executed(1).subtract(executed(2)).size()).isOne());
         succeed(2, PROMOTE);
         assertThat(run(1, repoint(2, GtidSet.NONE, true, true)).state()).isEqualTo(State.ERROR);
         assertThat(servers.read(1).sources()).isEmpty();
+    }
+
+    @Test
+    void when_a_promotion_waits_for_a_replica_then_the_server_is_writable_only_once_that_has_connected() {
+        succeed(1, new Operation.Fence());
+
+        assertThat(run(2, new Operation.Promote(1, SimServers.DAY_MILLIS, Duration.ofMillis(200))))
+                .isEqualTo(Outcome.ok(false));
+        assertThat(servers.read(2).isWritable()).isFalse();
+
+        succeed(1, repoint(2, GtidSet.NONE, true, true));
+        succeed(2, new Operation.Promote(1, SimServers.DAY_MILLIS, Duration.ofSeconds(20)));
+        commit(2);
     }
 
     /** MySQL's super_read_only has no exceptions. */

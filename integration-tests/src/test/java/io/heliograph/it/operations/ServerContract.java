@@ -49,6 +49,11 @@ abstract class ServerContract {
     }
 
     /** Runs an operation twice, as a new leader may: each one is idempotent. */
+    void succeed(int server, Operation.Fence fence) {
+        assertThat(run(server, fence)).returns(Outcome.State.OK, Outcome::state);
+        assertThat(run(server, fence)).as("the repetition").returns(Outcome.State.OK, Outcome::state);
+    }
+
     void succeed(int server, Operation<Boolean> operation) {
         assertThat(run(server, operation)).isEqualTo(Outcome.ok(true));
         assertThat(run(server, operation)).as("the repetition").isEqualTo(Outcome.ok(true));

@@ -3,6 +3,7 @@ package io.heliograph.daemon.admin;
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.explain.TimelineText;
@@ -85,7 +86,8 @@ public final class Pauses {
         long until = cluster.restrictions().cooldownUntil();
         boolean hasExpired = until > 0
                 && until <= System.currentTimeMillis()
-                && cluster.tenure().rejected() == null;
+                && cluster.tenure().rejected() == null
+                && cluster.roles().all(ServerState::hasUnreviewedLoss).isEmpty();
         WriteOutcome outcome = service.append(new Command.Acknowledge(cluster.alias(), null));
         return hasExpired && outcome instanceof WriteOutcome.Committed ? WriteOutcome.Committed.UNCHANGED : outcome;
     }

@@ -8,7 +8,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "acknowledge",
         description = {
-            "End the cooldown that follows an automatic failover, and the warning of a rejected publish.",
+            "End the cooldown that follows an automatic failover, and the problems publish-rejected and lost-writes.",
             "During the cooldown, which lasts an hour by default, the cluster does not fail over"
                     + " automatically again. If the master is dead and nothing else blocks its failover, this"
                     + " command starts that failover at once."
@@ -28,7 +28,7 @@ final class AcknowledgeCommand extends WriteCommand {
     String summary(JsonNode response) {
         return summary(
                 response,
-                "acknowledged: " + alias + " has no cooldown, and no warning of a rejected publish",
+                "acknowledged: " + alias + " has no cooldown, and no further problem to acknowledge",
                 alias + " is not in cooldown");
     }
 }

@@ -56,10 +56,7 @@ final class HistoryCommand extends ClientCommand {
                     ClusterText.timeline(found.path(row - 1)).forEach(this::printLine);
                     ClusterText.cost(found.path(row - 1)).forEach(line -> printLine("  " + line));
                 } else if (found.path(row - 1).at("/measuredLoss/count").asLong() > 0) {
-                    JsonNode loss = found.path(row - 1).path("measuredLoss");
-                    printLine("  transactions left on the old master: "
-                            + loss.path("count").asLong() + " ("
-                            + loss.path("gtids").asText() + ")");
+                    printLine("  " + found.path(row - 1).path("dataLoss").asText());
                 }
             }
         });

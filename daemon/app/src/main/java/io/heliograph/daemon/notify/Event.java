@@ -4,10 +4,12 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Remedy;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.condition.Condition.Severity;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.health.Problem;
 import io.heliograph.daemon.health.Subject;
 import io.heliograph.daemon.text.SafeText;
@@ -20,7 +22,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * A master change or a condition.
+ * A master change, what a failover has left on its old master, or a condition.
  *
  * @param id the name of the condition, or the result of {@link #idOf} for a master change
  * @param json as {@code docs/how-to/notifications.md} shows it. Each field is one line without control characters,
@@ -73,6 +75,24 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
                         .put("reason", change.reason())
                         .put("revision", change.revision().value())
                         .put("time", Instant.ofEpochMilli(change.decidedAt()).toString()));
+    }
+
+    /** For a failover whose old master has returned with extra transactions. It is queued like a master change. */
+    static Event ofLoss(MasterChange failover, MeasuredLoss loss) {
+        Subject subject = Subject.cluster(failover.alias());
+        return new Event(
+                Priority.MASTER_CHANGE,
+                subject,
+                failover.lossRevision() + " loss of " + idOf(failover),
+                json("loss-measured", subject)
+                        .put("text", subject + ": " + TimelineText.measuredLoss(failover.from(), loss))
+                        .put("server", failover.from().toString())
+                        .put("gtids", loss.gtids())
+                        .put("count", loss.count())
+                        .put("finding", loss.finding().text())
+                        .put("saved", loss.saved())
+                        .put("revision", failover.lossRevision())
+                        .put("time", Instant.ofEpochMilli(loss.measuredAt()).toString()));
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.notify;
 
 import io.heliograph.command.Command;
+import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Remedy;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
@@ -31,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -205,6 +207,14 @@ public final class Notifier implements AutoCloseable {
                 changes.computeIfAbsent(
                         Event.idOf(change), id -> Event.of(change).withLink(leaderUrl()));
             }
+            MeasuredLoss loss = change.loss();
+            if (loss != null
+                    && loss.count() > 0
+                    && change.lossRevision() > notified
+                    && !Outbox.hasLasted(Instant.ofEpochMilli(loss.measuredAt()), MAX_EVENT_AGE, now)) {
+                Event event = Event.ofLoss(change, loss).withLink(leaderUrl());
+                changes.putIfAbsent(event.id(), event);
+            }
         }
         while (changes.size() > MAX_CHANGES) {
             Event oldest = changes.values().iterator().next();
@@ -287,7 +297,7 @@ public final class Notifier implements AutoCloseable {
                 .min()
                 .orElse(Long.MAX_VALUE);
         long accepted = history.stream()
-                .mapToLong(change -> change.revision().value())
+                .flatMapToLong(change -> LongStream.of(change.revision().value(), change.lossRevision()))
                 .filter(revision -> revision < firstPending)
                 .max()
                 .orElse(0);

@@ -397,7 +397,7 @@ export function acknowledge(alias) {
     label: "Acknowledge",
     method: "POST",
     path: clusterPath(alias) + "/acknowledge",
-    describe: (result) => html`${written(result, "Acknowledged.", "there was no cooldown, and no rejected publish.")} ${readinessAfter(result)}`,
+    describe: (result) => html`${written(result, "Acknowledged.", "there was no cooldown, and no problem to acknowledge.")} ${readinessAfter(result)}`,
   });
 }
 

@@ -185,7 +185,7 @@ function keys(cluster, row) {
   const entries = cluster.entries.map((entry) => html`<tr><td><code>${entry.key}</code></td><td><code>${entry.value}</code></td></tr>`);
   return html`<div class="bar">
       <h2>Published keys</h2>
-      ${cluster.problems.some((each) => each.name === "publish-rejected") ? button("Acknowledge…", row.denied, () => actions.acknowledge(row.alias), "small") : nothing}
+      ${cluster.problems.some((each) => ["publish-rejected", "lost-writes"].includes(each.name)) ? button("Acknowledge…", row.denied, () => actions.acknowledge(row.alias), "small") : nothing}
       ${button("Publish another master…", row.denied, () => actions.publish(row), "small")} ${button("Submit…", row.denied, () => actions.submit(row.alias), "small")}
     </div>
     ${table("Keys", ["Key", "Value"], entries)}`;

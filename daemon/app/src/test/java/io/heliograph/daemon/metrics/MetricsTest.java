@@ -65,7 +65,8 @@ class MetricsTest {
                 time.toEpochMilli(),
                 by,
                 java.util.List.of(),
-                null);
+                null,
+                0);
     }
 
     @Test
@@ -87,7 +88,7 @@ class MetricsTest {
         List<Step> timeline =
                 List.of(new Step(0, Step.Type.WRITES_STOPPED, ""), new Step(outageMillis, Step.Type.PROMOTED, ""));
         return new MasterChange(
-                "orders", MasterChange.Kind.FAILOVER, server, server, "", Revision.NONE, 0, "", timeline, null);
+                "orders", MasterChange.Kind.FAILOVER, server, server, "", Revision.NONE, 0, "", timeline, null, 0);
     }
 
     @Test

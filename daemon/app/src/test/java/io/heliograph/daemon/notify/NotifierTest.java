@@ -3,6 +3,9 @@ package io.heliograph.daemon.notify;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.command.Command;
+import io.heliograph.command.LossFinding;
+import io.heliograph.command.MeasuredLoss;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.config.Configuration.NotificationForm;
@@ -210,6 +213,26 @@ class NotifierTest {
         rounds(1);
         assertThat(received).containsExactly("127.0.0.3:1");
         assertThat(results).containsExactly("rejected", "accepted");
+    }
+
+    @Test
+    void when_an_old_master_returns_with_transactions_then_the_finding_and_the_saved_file_are_each_sent_once()
+            throws Exception {
+        publish("a", 1);
+        publish("a", 2);
+        rounds(2);
+        long revision = events.remove(0).path("revision").asLong();
+
+        for (String saved : List.of("", "saved in /a.sql")) {
+            node.masters.append(new Command.RecordLoss(
+                    "a", revision, new MeasuredLoss("0-1:8-9", 2, false, LossFinding.UNKNOWN, saved, clock.millis())));
+            rounds(2);
+            notifier = notifier();
+            rounds(2);
+        }
+
+        assertThat(events).extracting(event -> event.path("finding").asText()).containsExactly("unknown", "unknown");
+        assertThat(events.get(1).path("text").asText()).contains("0-1:8-9", "unknown", "/a.sql");
     }
 
     /** The formats of Slack, Teams and PagerDuty. */

@@ -14,6 +14,7 @@ public enum Impact {
     UNKNOWN(Severity.CRITICAL, "The nodes cannot tell whether applications can write."),
     ONE_COPY(Severity.CRITICAL, "Applications can write, but their newest writes exist only on the master."),
     NO_NEW_MASTERS(Severity.CRITICAL, "Applications keep their current masters. They would not learn of a new one."),
+    MISSING_WRITES(Severity.CRITICAL, "Writes that applications saw succeed may be missing on the master."),
     BRIEF_OUTAGE(Severity.WARNING, "Writes fail until the new master is writable."),
     DOUBTFUL_MASTER(Severity.WARNING, "If the master has really changed, applications still connect to the old one."),
     STRAY_WRITES(Severity.WARNING, "Any write to this server would be missing on the master."),

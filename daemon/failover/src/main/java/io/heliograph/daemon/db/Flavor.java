@@ -133,6 +133,12 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     public abstract boolean keepsKilledCommits();
 
     /**
+     * Whether an account statement, such as {@code CREATE USER}, blocks all logins while it waits for its semi-sync ACK.
+     * That includes the login of the replica which would send the ACK. Measured on MySQL 8.4.
+     */
+    public abstract boolean blocksLoginsUntilAck();
+
+    /**
      * Whether a replica has applied everything that a source has purged.
      *
      * @param purged the transactions that the source has executed, but no longer has in its binary log

@@ -86,6 +86,11 @@ final class MariaDbFlavor extends Flavor {
     }
 
     @Override
+    public boolean blocksLoginsUntilAck() {
+        return false;
+    }
+
+    @Override
     public boolean keepsKilledCommits() {
         return false;
     }

@@ -91,6 +91,11 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
+    public boolean blocksLoginsUntilAck() {
+        return true;
+    }
+
+    @Override
     public boolean keepsKilledCommits() {
         return true;
     }

@@ -21,9 +21,10 @@ public sealed interface Operation<T> {
 
     /**
      * Makes a former master read-only, and kills its clients, without acknowledging the commits that wait for a
-     * semi-sync ACK. Fails if it still commits.
+     * semi-sync ACK. Fails if it still commits. Returns {@link ServerStatus#commitsWithoutAck} from just before
+     * its first kill, or -1.
      */
-    record Fence() implements Operation<Boolean> {}
+    record Fence() implements Operation<Long> {}
 
     /** Kills the clients of a read-only server, again and again for up to a second, while its GTID position moves. */
     record DisconnectClients() implements Operation<Boolean> {}
@@ -57,8 +58,15 @@ public sealed interface Operation<T> {
      * Removes the replication source, enables semi-sync as a master, and makes the server writable.
      *
      * @param requiredAcks 0 for asynchronous replication
+     * @param replicaWait how long to wait for that many semi-sync replicas before the last step. If they do not come,
+     *     the server stays read-only, and the result is false. Zero makes it writable without them
      */
-    record Promote(int requiredAcks, long ackTimeoutMillis) implements Operation<Boolean> {}
+    record Promote(int requiredAcks, long ackTimeoutMillis, Duration replicaWait) implements Operation<Boolean> {
+        /** Waits for no replica. */
+        public Promote(int requiredAcks, long ackTimeoutMillis) {
+            this(requiredAcks, ackTimeoutMillis, Duration.ZERO);
+        }
+    }
 
     /** The replica side of semi-sync. A change takes effect when the receiver starts. */
     enum Acks {

@@ -76,6 +76,7 @@ public final class OrdinaryProgress {
             String name = setting.getKey();
             if (!setting.getValue().equals(before.settings().get(name))
                     && !COUNTERS.contains(name)
+                    && !name.equals(now.semiSyncVariable(true, "yes_tx"))
                     && !(master.isWritable()
                             && now.isWritable()
                             && name.equals(now.semiSyncVariable(true, "wait_sessions")))) {

@@ -112,7 +112,16 @@ public record ServerStatus(
      * The newer and the older name of each semi-sync setting. The rules read these too often to compose them each time.
      */
     private static final Map<String, List<String>> SOURCE_VARIABLES = semiSyncVariables(
-            "source", "master", "enabled", "status", "clients", "timeout", "wait_point", "wait_sessions");
+            "source",
+            "master",
+            "enabled",
+            "status",
+            "clients",
+            "timeout",
+            "wait_point",
+            "wait_sessions",
+            "no_tx",
+            "yes_tx");
 
     private static final Map<String, List<String>> REPLICA_VARIABLES =
             semiSyncVariables("replica", "slave", "enabled", "status");
@@ -553,6 +562,24 @@ public record ServerStatus(
      */
     public long waitingCommits() {
         return Long.parseUnsignedLong(settings.getOrDefault(semiSyncVariable(true, "wait_sessions"), "0"));
+    }
+
+    /**
+     * The number of commits that have stopped waiting for their semi-sync ACK without getting it; -1 if unknown. A
+     * restart or {@code FLUSH STATUS} resets it (MariaDB manual, "Semisynchronous Replication Plugin Status Variables").
+     */
+    public long commitsWithoutAck() {
+        return semiSyncCount("no_tx");
+    }
+
+    /** Whether any commit has got its ACK since {@link #commitsWithoutAck} was last reset. */
+    public boolean hasCommitsWithAck() {
+        return semiSyncCount("yes_tx") > 0;
+    }
+
+    private long semiSyncCount(String name) {
+        String count = settings.getOrDefault(semiSyncVariable(true, name), "");
+        return TRAILING_NUMBER.matcher(count).matches() ? Long.parseLong(count) : -1;
     }
 
     /**

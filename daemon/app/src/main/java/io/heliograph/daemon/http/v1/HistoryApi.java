@@ -50,7 +50,7 @@ public final class HistoryApi {
         }
     }
 
-    record Loss(String gtids, long count, boolean exact) {}
+    record Loss(String gtids, long count, boolean exact, String finding, String saved) {}
 
     private static final QueryFormat<Empty, Map<String, Map<Long, String>>> DELIVERY_TIMES_QUERY = new QueryFormat<>(
             "delivery-times",
@@ -115,7 +115,14 @@ public final class HistoryApi {
                     change.to(),
                     Cause.of(change),
                     TimelineJson.of(change),
-                    loss == null ? null : new Loss(loss.gtids(), loss.count(), loss.isExact()),
+                    loss == null
+                            ? null
+                            : new Loss(
+                                    loss.gtids(),
+                                    loss.count(),
+                                    loss.isExact(),
+                                    loss.finding().text(),
+                                    loss.saved()),
                     delivered,
                     unreachable);
         });

@@ -264,7 +264,7 @@ public record TopologyApi(
                         .monitored(cluster, status, ReadinessJson.of(cluster, status.readiness())),
                 shown.health(),
                 shown.failover(),
-                OperationJson.lastOf(cluster),
+                OperationJson.lastOf(cluster, node.state().history().of(cluster.alias())),
                 servers);
     }
 

@@ -270,7 +270,7 @@ paths:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     post:
       operationId: acknowledge
-      summary: End the cooldown after an automatic failover, and the warning of a rejected publish
+      summary: End the cooldown after an automatic failover, and the problems publish-rejected and lost-writes
       x-role: write
       requestBody:
         content:
@@ -1527,7 +1527,9 @@ components:
             gtids: { description: "In MySQL's notation; for MariaDB, DOMAIN-SERVER_ID:FIRST-LAST.", type: string }
             count: { type: integer }
             exact: { description: "False if a restart or a rebuild can have removed further transactions from that server, or if GTIDs were reused.", type: boolean }
-          required: [gtids, count, exact]
+            finding: { description: "Whether applications were told that they had committed.", enum: [not-acknowledged, unknown, possibly-acknowledged] }
+            saved: { description: "Where a rebuild has saved them; empty until then.", type: string }
+          required: [gtids, count, exact, finding, saved]
           additionalProperties: false
       required: [cluster, kind, from, to, reason, by, revision, time, delivered, unreachable, outageMillis, outageIsLowerBound, dataLoss, measuredLoss, timeline]
       additionalProperties: false

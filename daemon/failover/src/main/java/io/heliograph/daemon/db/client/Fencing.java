@@ -146,9 +146,12 @@ final class Fencing {
      * Makes a former master read-only, and kills its client connections. Commits that wait for a semi-sync ACK block
      * {@code read_only}, so their clients are killed once no new write can start. Semi-sync stays on until then:
      * turning it off would report these commits as successful, although no replica has them.
+     *
+     * @return see {@link Operation.Fence}
      */
-    void fence() throws ServerError, IOException {
-        makeReadOnlyAndKillClients();
+    long fence() throws ServerError, IOException {
+        CompletableFuture<Long> withoutAck = new CompletableFuture<>();
+        makeReadOnlyAndKillClients(withoutAck);
         if (admin.flavor().canBypassReadOnly()) {
             GtidSet fenced = admin.refresh().originated();
             LockSupport.parkNanos(RECONNECT_TIME.toNanos());
@@ -157,9 +160,18 @@ final class Fencing {
                         "", "a client with READ ONLY ADMIN still writes, although the server is read-only");
             }
         }
+        return withoutAck.getNow(-1L);
     }
 
-    private void makeReadOnlyAndKillClients() throws ServerError, IOException {
+    /** Does not wait for the response, so that the query shares a round trip with the kills that follow it. */
+    private void readCommitsWithoutAck(ServerSession via, CompletableFuture<Long> result) {
+        var unused = via.send("show global status like '" + admin.last().semiSyncVariable(true, "no_tx") + "'")
+                .thenApply(rows -> Long.parseLong(rows.get(0).getOrDefault("Value", "-1")))
+                .exceptionally(failure -> -1L)
+                .thenAccept(result::complete);
+    }
+
+    private void makeReadOnlyAndKillClients(CompletableFuture<Long> withoutAck) throws ServerError, IOException {
         ServerSession locked = admin.session();
         admin.checkGuard();
         long begin = System.nanoTime();
@@ -170,7 +182,7 @@ final class Fencing {
             ServerSession.completesWithin(settingReadOnly, READ_ONLY_LOCK_DELAY);
             // the clients of a server that stays writable would only reconnect
             if (!settingReadOnly.isCompletedExceptionally()) {
-                killClients(other, TIMEOUT);
+                killClients(other, TIMEOUT, () -> readCommitsWithoutAck(other, withoutAck));
             }
             if (!settingReadOnly.isDone() && admin.last().isSemiSyncMaster()) {
                 killCommittingClients(other);
@@ -251,6 +263,11 @@ final class Fencing {
      * @throws ServerError if it may not kill a client, after it has killed the others
      */
     private boolean killClients(ServerSession via, Duration time) throws ServerError, IOException {
+        return killClients(via, time, () -> {});
+    }
+
+    private boolean killClients(ServerSession via, Duration time, Runnable beforeKills)
+            throws ServerError, IOException {
         int killed = 0;
         long end = System.nanoTime() + time.toNanos();
         List<String> clients;
@@ -265,6 +282,7 @@ final class Fencing {
                     TIMEOUT));
             if (!clients.isEmpty()) {
                 admin.checkGuard();
+                beforeKills.run();
                 via.kill(clients);
             }
             killed += clients.size();

@@ -37,6 +37,9 @@ public final class MySqlAdmin implements AutoCloseable {
     /** Between two checks whether a stopping applier waits for the rest of a partial transaction. */
     private static final Duration APPLIER_POLL_INTERVAL = Duration.ofMillis(200);
 
+    /** Between two checks whether a new master has its semi-sync replicas. */
+    private static final Duration REPLICA_POLL_INTERVAL = Duration.ofMillis(2);
+
     private static final String ACCESS_DENIED_ERROR = "1227";
     private static final String BACKUP_LOCK_ERROR = "3857";
 
@@ -113,7 +116,7 @@ public final class MySqlAdmin implements AutoCloseable {
             events.disable();
             return fencing.demote();
         } else if (next instanceof Operation.Fence) {
-            fencing.fence();
+            return fencing.fence();
         } else if (next instanceof Operation.DisconnectClients) {
             fencing.disconnectWhileWriting();
         } else if (next instanceof Operation.StopReceiver stop) {
@@ -127,7 +130,7 @@ public final class MySqlAdmin implements AutoCloseable {
         } else if (next instanceof Operation.StopClone) {
             MySqlClone.stop(admin);
         } else if (next instanceof Operation.Promote promote) {
-            promote(promote.requiredAcks(), promote.ackTimeoutMillis());
+            return promote(promote);
         } else if (next instanceof Operation.Repoint repoint) {
             repoint(repoint, lastStatus.apply(repoint.source()), replicaTls.apply(repoint.source()));
         } else if (next instanceof Operation.DisableEvents) {
@@ -219,19 +222,26 @@ public final class MySqlAdmin implements AutoCloseable {
     /**
      * Removes the replication source, enables semi-sync as a master, and makes the server writable.
      * {@code docs/design/failover.md} lists the variables that this sets.
-     *
-     * @param requiredAcks the number of ACKs that a commit needs; 0 for asynchronous replication
      */
-    private void promote(int requiredAcks, long timeoutMillis) throws ServerError, IOException {
+    private boolean promote(Operation.Promote promote) throws ServerError, IOException {
         ServerStatus now = admin.last();
         if (!now.sources().isEmpty()) {
             stopReplication(admin);
             admin.change(statement("reset", "all"));
         }
-        if (requiredAcks > 0) {
-            admin.set(new RoleSettings(now).masterAssignments(requiredAcks, timeoutMillis));
+        if (promote.requiredAcks() > 0) {
+            admin.set(new RoleSettings(now).masterAssignments(promote.requiredAcks(), promote.ackTimeoutMillis()));
+        }
+        long end = System.nanoTime() + promote.replicaWait().toNanos();
+        while (!promote.replicaWait().isZero() && admin.last().semiSyncClients() < promote.requiredAcks()) {
+            if (System.nanoTime() > end) {
+                return false;
+            }
+            LockSupport.parkNanos(REPLICA_POLL_INTERVAL.toNanos());
+            admin.refresh();
         }
         admin.change("set global read_only = 0");
+        return true;
     }
 
     /**

@@ -169,6 +169,9 @@ final class ClusterController {
     /** Call when the cluster, the group's pause or the leadership has changed, and when {@link #wakeAt} has come. */
     void advance() {
         observer.cluster()
+                .ifPresent(each ->
+                        observer.detector(each).localEvidence().releases().onClusterChanged(each));
+        observer.cluster()
                 .filter(each -> !each.roles().isProtected())
                 .ifPresent(each -> observer.detector(each).localEvidence().forgetLostSemiSync());
         RegisteredCluster cluster = observer.cluster()
@@ -393,7 +396,7 @@ final class ClusterController {
                     probed,
                     roles,
                     current.attempt(),
-                    assessment.loss(),
+                    assessment.evidence(),
                     observer.detector(cluster).startOfBlockedWrites(),
                     context.state(),
                     observer.detector(cluster).isMasterDead(),
@@ -486,7 +489,12 @@ final class ClusterController {
 
     private void recordLoss(RegisteredCluster cluster, ClusterView view, ClusterView probed) {
         if (!isCommitting) {
-            LossMeasurement.due(context.state().history(), cluster, view, probed)
+            LossMeasurement.due(
+                            context.state().history(),
+                            cluster,
+                            view,
+                            probed,
+                            context.now().millis())
                     .ifPresent(this::commit);
         }
     }

@@ -486,6 +486,9 @@ public final class Controller {
         } else if (query instanceof Query.Assess assess) {
             catchUp(assess.alias());
             return ask(assess.alias(), controller -> controller.forecasts().readiness());
+        } else if (query instanceof Query.CancelledCommits of) {
+            return ask(of.alias(), controller -> controller.forecasts().haveClientsCancelled())
+                    .orElse(false);
         } else if (query instanceof Query.DryRunOf of) {
             catchUp(of.alias());
             DryRun dryRun = StateMachine.dryRun(context.state(), of.alias(), of.command());

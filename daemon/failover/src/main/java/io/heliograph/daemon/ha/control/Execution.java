@@ -235,6 +235,9 @@ final class Execution {
             note(new Step(context.now().millisAt(stopped), Step.Type.WRITES_STOPPED, run.server() + " is demoted"));
         } else if (run.operation() instanceof Operation.Fence) {
             note(Step.Type.FENCED, run.server() + " is read-only, and its clients are disconnected");
+        } else if (run.operation() instanceof Operation.Promote
+                && Boolean.FALSE.equals(result.value().value())) {
+            lastOperations.remove(run.server()); // it has waited already, so the next attempt needs no pause
         } else if (run.operation() instanceof Operation.Promote) {
             promotedAt = result.received();
             loop.limitWait(REPOINTING_INTERVAL); // a slow replica must not hide the end of the outage

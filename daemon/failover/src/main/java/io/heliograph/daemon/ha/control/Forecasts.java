@@ -167,4 +167,11 @@ final class Forecasts {
                 .map(cluster -> AutoRebuild.hasDonor(
                         cluster, observer.view(cluster), server, context.now().millis()));
     }
+
+    /** See {@link Query.CancelledCommits}. */
+    Optional<Boolean> haveClientsCancelled() {
+        return observer.cluster()
+                .map(cluster ->
+                        observer.detector(cluster).localEvidence().releases().haveClientsCancelled());
+    }
 }

@@ -105,7 +105,7 @@ final class LocalFence {
 
     private void stopWrites(RegisteredCluster cluster, ServerStatus status) {
         HostPort master = cluster.master().address();
-        Operation<Boolean> operation = status.isWritable() ? new Operation.Fence() : new Operation.DisconnectClients();
+        Operation<?> operation = status.isWritable() ? new Operation.Fence() : new Operation.DisconnectClients();
         context.call(new Call.Execute<>(alias, master, operation, Guard.of(0, cluster)), result -> {
             failedAt = result.value().state() == Outcome.State.OK ? null : result.received();
             if (failedAt != null) {

@@ -152,6 +152,13 @@ public final class Advice {
                 new Action(Kind.ACKNOWLEDGE, null));
     }
 
+    public static Remedy reviewLoss(String alias) {
+        return Remedy.of(
+                "Save those transactions, and review them with the owners of the applications, as the runbook describes. Then end this problem with "
+                        + Commands.endCooldown(alias) + ".",
+                Commands.history(alias));
+    }
+
     public static Remedy allowOtherDataCentres(String alias) {
         return Remedy.of("Allow a failover to another data centre.", Commands.configure(alias, "--no-same-dc-only"));
     }

@@ -1,10 +1,13 @@
 package io.heliograph.daemon.ha.explain;
 
 import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.LossFinding;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.net.HostPort;
 import java.math.BigDecimal;
+import java.util.List;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The messages of conditions and of health checks, and their parts. {@link Advice} has the next steps. */
@@ -127,5 +130,11 @@ public final class ConditionText {
     public static String reparentContinues(String operation, String alias) {
         return "the " + operation + " of " + alias + " is running, and a pause does not stop it; to end it, run "
                 + Commands.abort(alias);
+    }
+
+    public static String releasedCommits(List<HostPort> oldMasters) {
+        return "a failover has left transactions on "
+                + oldMasters.stream().map(HostPort::toString).collect(Collectors.joining(" and ")) + "; they were "
+                + TimelineText.finding(LossFinding.POSSIBLY_ACKNOWLEDGED);
     }
 }

@@ -4,6 +4,7 @@ import io.heliograph.command.Command;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.condition.Condition.Severity;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
@@ -50,6 +51,11 @@ public record DryRunText(long now) {
         List<Effect> effects = new ArrayList<>();
         if (!before.tenure().equals(after.tenure())) {
             effects.add(new Effect(null, "The warning of a rejected publish would end"));
+        }
+        if (!before.roles()
+                .all(ServerState::hasUnreviewedLoss)
+                .equals(after.roles().all(ServerState::hasUnreviewedLoss))) {
+            effects.add(new Effect(Severity.WARNING, "The problem lost-writes would end. Review those writes first"));
         }
         if (command instanceof Command.AbortRebuild abort) {
             effects.add(describeAbortOfRebuild(before.roles(), after.roles(), abort.server()));

@@ -195,4 +195,10 @@ public final class ReadinessText {
         return master
                 + " gets semi-sync ACKs from a replica that is not monitored; add it with --server, or turn its ACKs off";
     }
+
+    public static String clientsCancelCommits(HostPort master) {
+        return master + " has completed commits without a semi-sync ACK, because its clients cancel commits."
+                + " In a partition, each such commit would be reported as a success, and then be lost."
+                + " Replace KILL QUERY and setQueryTimeout with a server-side or socket timeout";
+    }
 }

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.explain;
 
+import io.heliograph.command.LossFinding;
 import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.GtidSet;
@@ -7,7 +8,6 @@ import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.net.HostPort;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The steps of a switchover or failover, and what it waits for. Each is one line without a full stop. */
@@ -91,10 +91,10 @@ public final class TimelineText {
     }
 
     public static String lostTransactions(
-            HostPort candidate, String count, HostPort master, GtidSet lost, boolean areUnacknowledged) {
+            HostPort candidate, String count, HostPort master, GtidSet lost, boolean lackAcks) {
         return candidate + " lacks at least " + count + " of " + master + ": " + lost
-                + (areUnacknowledged
-                        ? ". No application was told that they had committed"
+                + (lackAcks
+                        ? ". They got no semi-sync ACK"
                         : ". If a server still has them, save them before it is rebuilt");
     }
 
@@ -122,7 +122,18 @@ public final class TimelineText {
                 ? "no transaction that the cluster lacks"
                 : GtidSet.parse(loss.gtids()).sizeText() + " that the cluster lacks: " + loss.gtids();
         return old + " has returned with " + found
-                + (loss.isExact() ? "" : "; a restart or a rebuild can have removed others from it");
+                + (loss.isExact() ? "" : "; a restart or a rebuild can have removed others from it")
+                + (loss.count() == 0 ? "" : ". Finding: " + finding(loss.finding()))
+                + (loss.saved().isEmpty() ? "" : "; " + loss.saved());
+    }
+
+    /** The name of a finding, and its reason. */
+    public static String finding(LossFinding finding) {
+        return switch (finding) {
+            case NOT_ACKNOWLEDGED -> "not acknowledged, because the old master has released no commit without an ACK";
+            case UNKNOWN -> "unknown whether applications were told of them, because there is no evidence, as after a restart";
+            case POSSIBLY_ACKNOWLEDGED -> "possibly acknowledged, because the old master has completed commits without an ACK";
+        };
     }
 
     /** For an operation that has not returned. A forced failover would need the same one. */
@@ -131,6 +142,9 @@ public final class TimelineText {
             return server
                     + " is still stopping its receiver thread, which hangs for as long as a DNS lookup of its source does; "
                     + Commands.doctor(alias) + " names the remedy. A forced failover would wait for it, too";
+        } else if (operation instanceof Operation.Promote promote
+                && !promote.replicaWait().isZero()) {
+            return server + " is still stopping its replication, or waiting for its semi-sync replicas to connect";
         }
         return server + " is still "
                 + (operation instanceof Operation.Promote || operation instanceof Operation.Repoint
@@ -214,7 +228,6 @@ public final class TimelineText {
         MeasuredLoss loss = change.loss();
         return loss == null || (loss.count() == 0 && reported == null)
                 ? reported
-                : measuredLoss(change.from(), loss) + ". During the failover: "
-                        + Objects.requireNonNullElse(reported, "no acknowledged write was lost");
+                : measuredLoss(change.from(), loss) + (reported == null ? "" : ". During the failover: " + reported);
     }
 }

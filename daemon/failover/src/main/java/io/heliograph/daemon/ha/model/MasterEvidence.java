@@ -4,6 +4,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What one node knows about the last minute of a master that it cannot reach. Nodes exchange it; times are ages
@@ -15,13 +16,24 @@ import java.util.Set;
  * @param downBefore replicas that were already unreachable while the master still responded
  * @param localNodes the ids of the nodes in the master's data centre that responded at its last sign of life; of all
  *     nodes, if that data centre is not declared. Empty without a maximum data loss
+ * @param released null unless the master's commits had to wait for ACKs
  */
 public record MasterEvidence(
         List<Position> positions,
         long aliveMillis,
         long silentMillis,
         List<HostPort> downBefore,
-        Set<String> localNodes) {
+        Set<String> localNodes,
+        @Nullable ReleasedCommits released) {
+
+    /**
+     * The last count of the master's commits without a semi-sync ACK.
+     *
+     * @param runId the process that has counted them
+     * @param position the master's GTID position in the first probe with this count
+     * @param hasGrown whether the probe before that had a lower count, and Heliograph cannot have caused the difference
+     */
+    public record ReleasedCommits(String runId, long count, GtidSet position, boolean hasGrown) {}
 
     /**
      * @param ageMillis when the probe was sent: the master had at least {@code gtids} from then on, and no more before
@@ -37,6 +49,7 @@ public record MasterEvidence(
                 aliveMillis + millis,
                 silentMillis + millis,
                 downBefore,
-                localNodes);
+                localNodes,
+                released);
     }
 }

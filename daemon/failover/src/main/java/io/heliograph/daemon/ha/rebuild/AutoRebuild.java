@@ -2,14 +2,11 @@ package io.heliograph.daemon.ha.rebuild;
 
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
 import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates;
-import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -18,7 +15,7 @@ import java.util.Objects;
 /**
  * Decides which servers the leader may rebuild without an operator: only a master that a lossless failover has
  * replaced, and that no client has written to since. Its errant transactions are commits that never got their semi-sync
- * ACK, so no application was told of them.
+ * ACK. Evidence that it has released such commits rules the rebuild out; see {@link NoLossProof}.
  */
 public final class AutoRebuild {
 
@@ -27,52 +24,12 @@ public final class AutoRebuild {
 
     private AutoRebuild() {}
 
-    /**
-     * Continues the proof of {@link NoLossProof} for a reachable server. Up to its fence, the replaced process must
-     * still wait for ACKs, and a later process must have written nothing. From then on, its GTID set must not grow.
-     */
-    public static RoleState observe(RegisteredCluster cluster, RoleState state, HostPort server, ServerStatus status) {
-
-        ServerState recorded = state.of(server);
-        RoleState disqualified = withoutEvidence(state, server);
-        if (!(state.of(server).isReplaced() || state.isOutOfService(server))
-                || !state.of(server).hasNoAcknowledgedLoss()) {
-            return disqualified;
-        } else if (recorded.noLossProof() instanceof NoLossProof.Proven proven) {
-            return GtidSet.parse(proven.fencedGtids()).contains(status.everOriginated()) ? state : disqualified;
-        }
-        boolean isReplacedProcess = recorded.runId().equals(status.runId());
-        boolean awaitsAcks = isReplacedProcess
-                && status.fencingAcks() > 0
-                && SemiSyncReplicas.waitsForAcks(status, cluster.policy());
-        if (status.isWritable() && !isReplacedProcess) {
-            return status.mayHaveWrittenSinceStart() ? disqualified : state;
-        } else if (status.isWritable()) {
-            return awaitsAcks ? state.with(server, its -> its.with(new NoLossProof.UntilFenced(true))) : disqualified;
-        }
-        // it is enough that the process was seen awaiting ACKs earlier, because a fence turns semi-sync off
-        boolean wasSeenAwaitingAcks =
-                recorded.noLossProof() instanceof NoLossProof.UntilFenced proof && proof.wasSeenAwaitingAcks();
-        boolean isUntouched =
-                !status.mayHaveWrittenSinceStart() || (isReplacedProcess && (awaitsAcks || wasSeenAwaitingAcks));
-        return isUntouched
-                ? state.with(
-                        server,
-                        its -> its.with(
-                                new NoLossProof.Proven(status.allTransactions().toString())))
-                : disqualified;
-    }
-
-    public static RoleState withoutEvidence(RoleState state, HostPort server) {
-        return state.with(server, its -> its.with(NoLossProof.UNPROVEN));
-    }
-
     /** Whether the policy allows the leader to erase these errant transactions, after it has saved them. */
     static boolean covers(RegisteredCluster cluster, HostPort server, GtidSet errant) {
         RoleState roles = cluster.roles();
-        String unacknowledged =
-                roles.of(server).noLossProof() instanceof NoLossProof.Proven proven ? proven.fencedGtids() : "";
-        return cluster.policy().isAutoRebuild() && GtidSet.parse(unacknowledged).contains(errant);
+        String covered =
+                roles.of(server).noLossProof() instanceof NoLossProof.Fenced fenced ? fenced.fencedGtids() : "";
+        return cluster.policy().isAutoRebuild() && GtidSet.parse(covered).contains(errant);
     }
 
     /**
@@ -82,7 +39,7 @@ public final class AutoRebuild {
      */
     static int dueAttempt(RegisteredCluster cluster, HostPort server, long millis) {
         RoleState roles = cluster.roles();
-        boolean cannotRejoin = roles.of(server).noLossProof() instanceof NoLossProof.Proven
+        boolean cannotRejoin = roles.of(server).noLossProof() instanceof NoLossProof.Fenced
                 && (roles.of(server).isDiverged() || roles.of(server).needsPurged());
         if (!cluster.policy().isAutoRebuild()) {
             return 0;

@@ -271,7 +271,7 @@ public final class Rebuilding {
                 && (recipient.writable()
                         || !AutoRebuild.covers(cluster, server, check.errant())
                         || !check.writtenSinceErasure().isEmpty())) {
-            return commit(AutoRebuild.withoutEvidence(state, server)
+            return commit(state.with(server, its -> its.with(NoLossProof.UNPROVEN))
                     .withEndedRebuild(server, step(Step.Type.ABORTED, RebuildText.NO_LONGER_AUTOMATIC)));
         }
         return check.plan().equals(rebuild().plan())

@@ -22,6 +22,7 @@ import io.heliograph.daemon.ha.plan.Holds;
 import io.heliograph.daemon.ha.plan.Ranking;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.plan.Situation;
+import io.heliograph.daemon.ha.topology.CommitReleases;
 import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.daemon.ha.topology.Isolation;
 import io.heliograph.daemon.ha.topology.Prerequisites;
@@ -49,6 +50,7 @@ import org.jspecify.annotations.Nullable;
  * @param millis the wall clock, for pauses, maintenance and the cooldown
  * @param isHeldByLimit see {@link io.heliograph.fsm.RecentFailovers#holds}
  * @param hasLostSemiSync whether the master's commits did not wait for enough ACKs when it was last seen writable
+ * @param haveClientsCancelled see {@link CommitReleases#haveClientsCancelled}
  * @param isMasterDead whether the nodes and the replicas agree on that. This node's own probes do not justify offering
  *     a forced failover
  */
@@ -64,6 +66,7 @@ public record Assessment(
         FencingOutlook fencing,
         boolean isHeldByLimit,
         boolean hasLostSemiSync,
+        boolean haveClientsCancelled,
         boolean isMasterDead) {
 
     public Readiness readiness() {
@@ -381,6 +384,9 @@ public record Assessment(
                     ReadinessText.dataCentreFailure(placement.dataCentres().get(master()))));
         }
         warnings.addAll(fencing.warnings(cluster));
+        if (haveClientsCancelled) {
+            warnings.add(new Warning(ReadinessText.clientsCancelCommits(master())));
+        }
         // warn of a limit below two probe intervals: the replicas can lack the master's last sampled position
         if (isAsynchronous() && cluster.policy().maxDataLossMillis() < 2 * probeIntervalMillis) {
             warnings.add(new Warning(ReadinessText.maxDataLossTooShort(DataLoss.seconds(2 * probeIntervalMillis))));

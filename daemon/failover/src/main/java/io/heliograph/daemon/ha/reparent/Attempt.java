@@ -47,6 +47,10 @@ public final class Attempt {
     /** The reparent is in the phase {@code REPOINTING}. */
     final Streak repointing = new Streak();
 
+    /** Since when the published master has been ready for its semi-sync replicas; null if it is not. */
+    @Nullable
+    Moment awaitsReplicasSince;
+
     /** The old master's position with which the candidate's lag is being measured. */
     @Nullable
     Sample<GtidSet> catchUpTarget;
@@ -144,12 +148,18 @@ public final class Attempt {
         if (operation instanceof Operation.WriteMarker) {
             catchUpTarget = result.with((GtidSet) value);
 
+        } else if (operation instanceof Operation.Promote promote && awaitsReplicasSince == null) {
+            awaitsReplicasSince = result.received().plus(promote.replicaWait().negated());
         } else if (operation instanceof Operation.Demote) {
             clientChecks = 1;
         } else if (operation instanceof Operation.FindCommittingClient) {
             clientChecks++;
             rollbackCause = value.equals("") ? rollbackCause : privilegedWriter((String) value, run.server());
         }
+    }
+
+    Duration waitedForReplicas(Moment now) {
+        return awaitsReplicasSince == null ? Duration.ZERO : now.since(awaitsReplicasSince);
     }
 
     static String privilegedWriter(String client, HostPort server) {

@@ -2,21 +2,28 @@ package io.heliograph.daemon.ha.reparent;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.KnownServer;
+import io.heliograph.command.LossFinding;
 import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.ServerState;
+import io.heliograph.command.ServerState.NoLossProof;
+import io.heliograph.command.Step;
 import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.roles.NoLossProofs;
 import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.MasterHistory;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** Measures what a failover has really lost, once its old master has returned and accepts no more writes. */
 public final class LossMeasurement {
@@ -29,20 +36,54 @@ public final class LossMeasurement {
      *
      * @param view locked reads, or the same as {@code probes}
      * @param probes this node's periodic probes
+     * @param millis the wall clock, in milliseconds since 1970
      */
     public static Optional<Command.RecordLoss> due(
-            MasterHistory history, RegisteredCluster cluster, ClusterView view, ClusterView probes) {
+            MasterHistory history, RegisteredCluster cluster, ClusterView view, ClusterView probes, long millis) {
         ProbeResult master = view.get(cluster.master().address());
         return cluster.roles().all(ServerState::isReplaced).stream()
                 .filter(old -> master.writable() && !cluster.isChangingMaster())
                 .filter(old -> view.isReachable(old)
                         && !view.get(old).writable()
                         && !probes.get(old).bypassesReadOnly())
+                .filter(old -> !(cluster.roles().of(old).noLossProof() instanceof NoLossProof.UntilFenced))
                 .flatMap(old -> failoverFrom(old, cluster, history).stream())
                 .flatMap(failover ->
-                        measure(failover, cluster, view.get(failover.from()).server(), master.server(), probes)
+                        measure(failover, cluster, view.get(failover.from()).server(), master.server(), probes, millis)
                                 .stream())
-                .findFirst();
+                .findFirst()
+                .or(() -> cluster.roles().all(ServerState::isReplaced).stream()
+                        .flatMap(old -> failoverFrom(old, cluster, history).stream())
+                        .flatMap(failover -> withSavedFiles(failover, cluster, millis).stream())
+                        .findFirst());
+    }
+
+    /** Copies the names of the saved files to the history, because a later rebuild replaces their timeline. */
+    private static Optional<Command.RecordLoss> withSavedFiles(
+            MasterChange failover, RegisteredCluster cluster, long millis) {
+        MeasuredLoss loss = failover.loss();
+        String saved = cluster.roles().runningRebuild(failover.from()).stream()
+                .flatMap(rebuild -> rebuild.timeline().stream())
+                .filter(step -> step.type() == Step.Type.SAVED)
+                .map(Step::text)
+                .collect(Collectors.joining("; "));
+        return loss == null || saved.isEmpty() || saved.equals(loss.saved())
+                ? Optional.empty()
+                : Optional.of(new Command.RecordLoss(
+                        failover.alias(),
+                        failover.revision().value(),
+                        new MeasuredLoss(loss.gtids(), loss.count(), loss.isExact(), loss.finding(), saved, millis)));
+    }
+
+    /** A finding never gets milder. An asynchronous master acknowledges every commit. */
+    private static LossFinding findingOf(MasterChange failover, RegisteredCluster cluster, ServerStatus old) {
+        NoLossProof proof = cluster.roles().of(failover.from()).noLossProof();
+        if (proof instanceof NoLossProof.Fenced fenced && !NoLossProofs.covers(fenced, old)) {
+            proof = NoLossProof.UNPROVEN;
+        }
+        LossFinding found = cluster.policy().isAsynchronous() ? LossFinding.POSSIBLY_ACKNOWLEDGED : proof.finding();
+        MeasuredLoss recorded = failover.loss();
+        return recorded == null ? found : Collections.max(List.of(found, recorded.finding()));
     }
 
     private static Optional<MasterChange> failoverFrom(HostPort old, RegisteredCluster cluster, MasterHistory history) {
@@ -57,7 +98,8 @@ public final class LossMeasurement {
             RegisteredCluster cluster,
             ServerStatus old,
             ServerStatus master,
-            ClusterView probes) {
+            ClusterView probes,
+            long millis) {
         // a master with the same id reuses the GTIDs of the lost transactions
         boolean hasSharedId = old.id().equals(master.id())
                 || (cluster.roles().of(failover.from()).verdict() instanceof Verdict.Diverged diverged
@@ -95,6 +137,12 @@ public final class LossMeasurement {
         return Optional.of(new Command.RecordLoss(
                 failover.alias(),
                 failover.revision().value(),
-                new MeasuredLoss(lost.toString(), lost.size(), isExact && reused.isEmpty())));
+                new MeasuredLoss(
+                        lost.toString(),
+                        lost.size(),
+                        isExact && reused.isEmpty(),
+                        findingOf(failover, cluster, old),
+                        recorded == null ? "" : recorded.saved(),
+                        millis)));
     }
 }

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.reparent;
 
+import io.heliograph.command.LossFinding;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.ha.explain.TimelineText;
@@ -60,6 +61,9 @@ final class LossReport {
         }
         if (!lost.isEmpty()) {
             parts.add(TimelineText.lostTransactions(candidate, lost.sizeText(), master, lost, loss.isNone()));
+        }
+        if (!plan.resumesMaster() && Publication.of(round, candidate).of(master).hasUnreviewedLoss()) {
+            parts.add(TimelineText.finding(LossFinding.POSSIBLY_ACKNOWLEDGED));
         }
         if (!loss.isNone() && !isReadOnly) {
             parts.add(describePeriod(candidate));

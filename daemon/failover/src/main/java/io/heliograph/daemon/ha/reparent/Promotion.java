@@ -5,6 +5,7 @@ import io.heliograph.command.RoleState;
 import io.heliograph.command.SemiSync;
 import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.explain.TimelineText;
@@ -14,8 +15,10 @@ import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.roles.Roles;
 import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,6 +31,11 @@ import java.util.stream.Stream;
  * {@link Roles} has repointed the reachable servers.
  */
 final class Promotion {
+
+    /** A distant replica is repointed, and has logged in, within this time. */
+    private static final Duration CONNECT_TIME = Duration.ofMillis(1_800);
+    /** A shorter wait, which lets the next round finish the preparation of the replicas. */
+    private static final Duration PREPARATION_TIME = Duration.ofMillis(100);
 
     private final Round round;
     private final RegisteredCluster cluster;
@@ -62,6 +70,9 @@ final class Promotion {
     // ---- promoting
 
     private List<Action> awaitMaster() {
+        if (!round.isReachable(master) && round.probes().isDown(master)) {
+            attempt.awaitsReplicasSince = null;
+        }
         return round.isReachable(master)
                 ? List.of()
                 : Action.await(
@@ -105,11 +116,59 @@ final class Promotion {
                         .toList();
     }
 
+    /**
+     * One account statement hangs a MySQL master that has no semi-sync replica yet. So that master becomes writable only
+     * once its replicas have connected, or semi-sync is off.
+     */
     private List<Action> promoteMaster() {
         SemiSync semiSync = semiSync();
-        Operation<?> promote = new Operation.Promote(semiSync.requiredAcks(), semiSync.timeoutMillis());
-        return Stream.concat(Action.run(master, promote).stream(), round.roles().repointing().stream())
+        ServerStatus status = round.at(master).server();
+        List<Action> repointing = round.roles().repointing();
+        Duration wait = Duration.ZERO;
+        if (status.flavor().blocksLoginsUntilAck()) {
+            if (cluster.roles().protection() == RoleState.Protection.COMMITTING_ALONE
+                    && status.isSemiSyncMaster()
+                    && round.roles().mayCommitAlone()) {
+                return Action.run(master, new Operation.SetSemiSync(false));
+            } else if (semiSync.requiredAcks() > 0 && status.semiSyncClients() < semiSync.requiredAcks()) {
+
+                wait = nextReplicaWait(semiSync, repointing);
+                if (wait.isZero() && round.roles().mayCommitAlone()) {
+                    return List.of(new Action.CommitRoles(cluster.roles().with(RoleState.Protection.COMMITTING_ALONE)));
+                }
+            }
+        }
+        Operation<?> promote = new Operation.Promote(semiSync.requiredAcks(), semiSync.timeoutMillis(), wait);
+        return Stream.concat(Action.run(master, promote).stream(), repointing.stream())
                 .toList();
+    }
+
+    /**
+     * The operation itself waits, which saves a round when the replicas come. Meanwhile, the master misses the rounds, so
+     * no further replica is repointed.
+     *
+     * @param repointing this round's operations on the replicas
+     * @return zero when the time is up
+     */
+    private Duration nextReplicaWait(SemiSync semiSync, List<Action> repointing) {
+        // the operator's semi-sync stays on, so a wait for replicas that are down would only prolong the outage
+        if (!cluster.policy().isLossless() && round.view().reachable().size() <= semiSync.requiredAcks()) {
+            return Duration.ZERO;
+        }
+        long connecting = repointing.stream()
+                .filter(action -> action instanceof Action.Run run && startsSemiSyncReceiver(run))
+                .count();
+        Duration slice = connecting >= semiSync.requiredAcks() ? CONNECT_TIME : PREPARATION_TIME;
+        long leftMillis = Math.min(SemiSyncReplicas.ACK_TIMEOUT.toMillis(), semiSync.timeoutMillis())
+                - attempt.waitedForReplicas(round.now().monotonic()).toMillis();
+        return Duration.ofMillis(Math.max(0, Math.min(leftMillis, slice.toMillis())));
+    }
+
+    private boolean startsSemiSyncReceiver(Action.Run run) {
+        return run.operation() instanceof Operation.Repoint repoint
+                ? repoint.startsReceiver() && repoint.acks() == Operation.Acks.ON
+                : run.operation() instanceof Operation.StartReceiver
+                        && round.at(run.server()).server().isSemiSyncReplica();
     }
 
     private SemiSync semiSync() {

@@ -11,6 +11,7 @@ import io.heliograph.command.ServerState.Replacement;
 import io.heliograph.command.Verdict;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.rebuild.AutoRebuild;
+import io.heliograph.daemon.ha.roles.NoLossProofs;
 import io.heliograph.daemon.ha.roles.Rejoining;
 import io.heliograph.daemon.ha.roles.ReplicaRole;
 import io.heliograph.daemon.ha.roles.Roles;
@@ -92,29 +93,34 @@ final class Publication {
         boolean isReadOnly = round.isReachable(old) && !round.at(old).writable();
         boolean isLossless = isLosslessFailover();
         RoleState next = state.withMaster(old, master);
-        for (HostPort earlier : state.all(ServerState::hasNoAcknowledgedLoss)) {
+        for (HostPort earlier : state.all(ServerState::isReplacedLosslessly)) {
             // keep the proof only after a switchover or lossless failover: other changes can lose acknowledged writes
             if (!earlier.equals(master) && (isLossless || !reparent.isFailover())) {
                 next = next.with(earlier, its -> its.with(state.of(earlier).noLossProof()));
             }
         }
-        next = isLossless ? withUnacknowledgedOnRecipients(next) : next;
+        next = isLossless ? withProofOfRecipients(next) : next;
         for (HostPort address : Stream.concat(Stream.of(old), round.attempt().addressesOfOldMaster.stream())
                 .toList()) {
             next = next.with(address, its -> its.with(isReadOnly ? Replacement.FENCED : Replacement.UNFENCED)
                     .rejoining()
                     .withRunId(runIdOfOldMaster())
-                    .with(isLossless ? new NoLossProof.UntilFenced(false) : NoLossProof.UNPROVEN));
+                    .with(isLossless ? beginProof() : NoLossProof.UNPROVEN));
             // an earlier failure must not count against the automatic rebuild
             next = AutoRebuild.hasNoUnfinishedRebuild(next, address) ? next : next.withRebuild(address, null);
         }
         return next;
     }
 
-    /**
-     * Whether the new master has every write that an application was told of, and the old one has not written after a
-     * restart.
-     */
+    private NoLossProof beginProof() {
+        return NoLossProofs.begin(
+                round.evidence(),
+                cluster.roles().of(old).runId(),
+                round.at(master).server(),
+                round.isReachable(old) || reparent.baseline().witnesses().contains(old));
+    }
+
+    /** Whether the new master has every write that got its ACK, and the old one has not written after a restart. */
     private boolean isLosslessFailover() {
         RoleState roles = cluster.roles();
         return reparent.isFailover()
@@ -135,7 +141,7 @@ final class Publication {
      * A server that is catching up can have received commits that no semi-sync replica has. The next attempt of its
      * rebuild may erase them.
      */
-    private RoleState withUnacknowledgedOnRecipients(RoleState state) {
+    private RoleState withProofOfRecipients(RoleState state) {
         RoleState next = state;
         for (HostPort server : state.rebuilding()) {
             ProbeResult copy = round.at(server);
@@ -144,8 +150,8 @@ final class Publication {
                     && copy.errant().isEmpty()) {
                 next = next.with(
                         server,
-                        its -> its.with(new NoLossProof.Proven(
-                                copy.server().allTransactions().toString())));
+                        its -> its.with(new NoLossProof.Fenced(
+                                copy.server().allTransactions().toString(), false)));
             }
         }
         return next;

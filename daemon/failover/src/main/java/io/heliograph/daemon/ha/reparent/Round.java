@@ -4,6 +4,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param sample the servers, each read on the connection that holds its lock
  * @param probes this node's periodic probes
  * @param roles the reconciler, for the same reads
- * @param loss what is known about the last writes of the old master
+ * @param evidence what the nodes know about the last writes of the old master
  * @param startOfBlockedWrites null unless the writes of the published master were blocked when it was last writable
  * @param isMasterDead whether the last monitoring round of the nodes has found the published master dead
  * @param blanksKeys whether this leader empties the keys when the failover withdraws the old master
@@ -47,7 +48,7 @@ public record Round(
         ClusterView probes,
         Roles roles,
         Attempt attempt,
-        DataLoss loss,
+        List<MasterEvidence> evidence,
         @Nullable Step startOfBlockedWrites,
         ReplicatedState state,
         boolean isMasterDead,
@@ -78,6 +79,10 @@ public record Round(
         return Objects.requireNonNull(cluster.reparentOrNull());
     }
 
+    DataLoss loss() {
+        return DataLoss.of(evidence);
+    }
+
     public ClusterView view() {
         return sample.value();
     }
@@ -95,7 +100,7 @@ public record Round(
                         view(),
                         stage,
                         fence(),
-                        loss,
+                        loss(),
                         request.isAutomatic() ? attempt.observations : Candidates.Observations.NONE,
                         now.millis()),
                 request);
@@ -123,7 +128,8 @@ public record Round(
         Stream<Situation.Stopped> byPort = Stream.ofNullable(attempt.refusingSince)
                 .map(at -> new Situation.Stopped(moment.since(at).toMillis(), TimelineText.portRefused(old)));
         return Stream.concat(byHook, byPort)
-                .filter(stopped -> loss.positions().stream().allMatch(seen -> seen.ageMillis() >= stopped.ageMillis()))
+                .filter(stopped ->
+                        loss().positions().stream().allMatch(seen -> seen.ageMillis() >= stopped.ageMillis()))
                 .max(Comparator.comparingLong(Situation.Stopped::ageMillis))
                 .map(Situation.Fence.class::cast)
                 .orElse(new Situation.Unfenced());
@@ -167,7 +173,7 @@ public record Round(
         if (reparent().isFailover() && startOfBlockedWrites != null) {
             return Optional.of(startOfBlockedWrites);
         } else if (reparent().isFailover() && !isReachable(old) && !probes.isReachable(old)) {
-            return Optional.of(loss.startOfOutage(old, now.millis()));
+            return Optional.of(loss().startOfOutage(old, now.millis()));
         }
         return cluster.isWithdrawn() || (isReachable(old) && !at(old).writable())
                 ? Optional.of(step(Step.Type.WRITES_ALREADY_STOPPED, TimelineText.outageFound(old)))

@@ -144,6 +144,23 @@ public final class Rejoining {
         return next;
     }
 
+    /** A promotion can be waiting for a semi-sync replica that has restarted since the publication. */
+    RoleState withReplicasBackDuringPromotion(RoleState current) {
+        RoleState next = current;
+        for (HostPort server :
+                cluster.isChangingMaster() && !cluster.isDemoting() ? round.replicas() : List.<HostPort>of()) {
+            ServerState recorded = current.of(server);
+            ProbeResult replica = round.at(server);
+            if (recorded.isInSemiSyncSet()
+                    && recorded.mustRejoin()
+                    && replica.source() != null
+                    && !recorded.runId().equals(replica.server().runId())) {
+                next = withThreadsToStart(ReplicaRole.noteProcess(cluster, next, server, replica), server, replica);
+            }
+        }
+        return next;
+    }
+
     List<Action> rejoin(HostPort server) {
         ProbeResult replica = round.at(server);
         if (isWritableAndNotDirectReplica(server)) {

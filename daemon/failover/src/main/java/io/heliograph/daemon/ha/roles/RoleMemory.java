@@ -68,6 +68,10 @@ public final class RoleMemory {
         private final Map<HostPort, Restart> restarts = new HashMap<>();
         private final Map<HostPort, ServerStatus> lastRead = new HashMap<>();
         private final Map<HostPort, ServerStatus> previousRead = new HashMap<>();
+        /** The old masters to which no leader has sent a fence. */
+        private final Set<HostPort> awaitingFirstFence = new HashSet<>();
+
+        private final Map<HostPort, Long> withoutAckAtFence = new HashMap<>();
         private final Deque<Sample<GtidSet>> positions = new ArrayDeque<>();
         private final Streak receivedCommitsHang = new Streak();
         private List<HostPort> diverged = List.of();
@@ -172,6 +176,9 @@ public final class RoleMemory {
                 .removeIf(server ->
                         work.diverged.contains(server) && !state.of(server).isDiverged());
         work.diverged = state.all(ServerState::isDiverged);
+        work.awaitingFirstFence.addAll(
+                state.all(its -> its.noLossProof() instanceof ServerState.NoLossProof.UntilFenced proof
+                        && !proof.mayHaveKilledClients()));
         for (HostPort server : view.reachable()) {
             work.lastRead.put(server, view.get(server).server());
             largeTransaction.observe(
@@ -225,8 +232,13 @@ public final class RoleMemory {
             work.hasMarkerHung = hasHung;
         } else if (operation instanceof Operation.DisableEvents) {
             runningEvents.remove(server); // after a failure, the next read finds them again
+        } else if (operation instanceof Operation.Fence) {
+            if (work.awaitingFirstFence.remove(server) && value != null) {
+                work.withoutAckAtFence.put(server, (Long) value);
+            }
         } else if (value == null) {
             return;
+
         } else if (operation instanceof Operation.StopClone) {
             rebuilds.stoppedClone(server, result.received());
         } else if (operation instanceof Operation.Repoint repoint) {
@@ -353,6 +365,11 @@ public final class RoleMemory {
     /** The last locked read before this round; {@link ServerStatus#UNKNOWN} for none. */
     ServerStatus previousRead(HostPort server) {
         return work.previousRead.getOrDefault(server, ServerStatus.UNKNOWN);
+    }
+
+    /** The result of the first {@link Operation.Fence} on an old master; -1 unless this leader has got it. */
+    long commitsWithoutAckAtFirstFence(HostPort server) {
+        return work.withoutAckAtFence.getOrDefault(server, -1L);
     }
 
     boolean runsEvents(HostPort server) {

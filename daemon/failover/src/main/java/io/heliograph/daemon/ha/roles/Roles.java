@@ -1,12 +1,12 @@
 package io.heliograph.daemon.ha.roles;
 
 import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.daemon.ha.plan.Leader;
-import io.heliograph.daemon.ha.rebuild.AutoRebuild;
 import io.heliograph.daemon.ha.rebuild.Rebuilding;
 import io.heliograph.daemon.ha.topology.Durability;
 import io.heliograph.fsm.RegisteredCluster;
@@ -128,6 +128,11 @@ public final class Roles {
                 .toList();
     }
 
+    /** Whether the policy lets the leader turn semi-sync off on the master, and the missing ACKs are no fence. */
+    public boolean mayCommitAlone() {
+        return cluster.policy().isLossless() && !cluster.policy().isStrict() && semiSync.mayReleaseCommits();
+    }
+
     /** Whether a commit on the published master would return without a delay. */
     public boolean canMasterCommit() {
         ServerStatus status = round.at(master).server();
@@ -149,12 +154,14 @@ public final class Roles {
     private RoleState nextState() {
         RoleState next = verdicts.next(now.millis());
         for (HostPort server : round.replicas()) {
-            next = AutoRebuild.observe(cluster, next, server, round.at(server).server());
+            NoLossProof proof = NoLossProofs.next(round, next, server);
+            next = next.with(server, its -> its.with(proof));
             next = round.hasWritableMaster() || state.of(server).isReplaced()
                     ? ReplicaRole.noteProcess(cluster, next, server, round.at(server))
                     : next;
         }
         if (!round.hasWritableMaster()) {
+            next = rejoining.withReplicasBackDuringPromotion(next);
             next = rejoining.withReceiversToRestartAfterFailover(Durability.withPossibleLoss(cluster, next, view));
             return replicaRole.withRelayLogs(next);
         }

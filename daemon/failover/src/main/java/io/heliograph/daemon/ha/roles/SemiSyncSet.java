@@ -367,7 +367,7 @@ public final class SemiSyncSet {
      * False if the missing ACKs may be a fence: an operator or another tool has made a server writable, or has detached
      * a semi-sync replica.
      */
-    private boolean mayReleaseCommits() {
+    boolean mayReleaseCommits() {
         return Replicas.rival(cluster, view, server -> state.of(server).isReplaced())
                         .isEmpty()
                 && replicas()

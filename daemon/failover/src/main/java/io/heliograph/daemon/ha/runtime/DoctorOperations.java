@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.runtime;
 
 import io.heliograph.daemon.db.Filters;
 import io.heliograph.daemon.db.Tables;
+import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.explain.SchemaText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Checklist.Check;
@@ -74,6 +75,10 @@ final class DoctorOperations {
                     .forEach(each -> exam.add(null, Need.AUTO_FAILOVER, State.WARNING, "blocked now: " + each.text()));
         } else if (readiness instanceof Readiness.Ready ready) {
             ready.warningMessages().forEach(each -> exam.add(null, Need.AUTO_FAILOVER, State.WARNING, each));
+        }
+        // a cluster that is ready has this among its warnings
+        if (!(readiness instanceof Readiness.Ready) && controller.haveClientsCancelled(exam.cluster.alias())) {
+            exam.add(null, Need.AUTO_FAILOVER, State.WARNING, ReadinessText.clientsCancelCommits(exam.master));
         }
     }
 

@@ -209,6 +209,11 @@ public final class LiveController implements AutoCloseable {
         return loop.ask(new Query.Assess(alias)).map(this::withDeliveryWarnings);
     }
 
+    /** See {@link Query.CancelledCommits}. */
+    boolean haveClientsCancelled(String alias) {
+        return loop.ask(new Query.CancelledCommits(alias));
+    }
+
     /** See {@link Query.ProbeSoon}. */
     void probeSoon(String alias) {
         loop.ask(new Query.ProbeSoon(alias));

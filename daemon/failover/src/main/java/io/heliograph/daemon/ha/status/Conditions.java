@@ -127,6 +127,7 @@ public record Conditions(
             all.add(new ActiveCondition(
                     Condition.UNMET_PREREQUISITE, null, ConditionText.semiSyncLeftOn(master()), Advice.END_SEMI_SYNC));
         }
+        lostWrites().ifPresent(all::add);
         all.addAll(fullServers); // after the other faults, so that a summary shows those
         for (Blocker blocker : blockers()) {
             if (isRestriction(blocker)
@@ -239,7 +240,7 @@ public record Conditions(
         HostPort server = fault.server();
         if (!cluster.policy().isAutoRebuild() || fault.kind() != Condition.ERRANT_TRANSACTIONS || server == null) {
             return fault;
-        } else if (!cluster.roles().of(server).hasNoAcknowledgedLoss()) {
+        } else if (!cluster.roles().of(server).isReplacedLosslessly()) {
             return fault.withFact(RebuildText.NOT_AUTOMATIC);
         } else if (!hasDonor.test(server)) {
             return fault.withFact(RebuildText.NO_HEALTHY_REPLICA);
@@ -346,6 +347,15 @@ public record Conditions(
     }
 
     // ---- protection
+
+    private Optional<ActiveCondition> lostWrites() {
+        return Optional.of(cluster.roles().all(ServerState::hasUnreviewedLoss))
+                .filter(servers -> !servers.isEmpty())
+                .map(servers -> ActiveCondition.of(
+                        Condition.LOST_WRITES,
+                        ConditionText.releasedCommits(servers),
+                        Advice.reviewLoss(cluster.alias())));
+    }
 
     private boolean isCommittingAlone() {
         return cluster.roles().protection() == RoleState.Protection.COMMITTING_ALONE && hasWorkingMaster();

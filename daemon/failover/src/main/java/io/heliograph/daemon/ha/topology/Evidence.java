@@ -42,6 +42,7 @@ public final class Evidence {
 
     private final Map<HostPort, Moment> unreachableSince = new LinkedHashMap<>();
 
+    private final CommitReleases releases = new CommitReleases();
     private Set<String> localNodes = Set.of();
     private Streak withoutSemiSync = new Streak();
     private @Nullable Moment alive;
@@ -80,6 +81,7 @@ public final class Evidence {
     }
 
     private void observeMaster(RegisteredCluster cluster, Sample<ServerStatus> probe) {
+        releases.observe(cluster, probe);
         GtidSet position = probe.value().position();
         int size = positions.size();
         if (size >= 2
@@ -127,7 +129,12 @@ public final class Evidence {
                                 && lastAlive.isAfter(each.getValue().plus(DOWN_BEFORE_MASTER)))
                         .map(Map.Entry::getKey)
                         .toList(),
-                localNodes);
+                localNodes,
+                releases.last());
+    }
+
+    public CommitReleases releases() {
+        return releases;
     }
 
     /**

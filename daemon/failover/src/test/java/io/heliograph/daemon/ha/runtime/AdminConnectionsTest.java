@@ -287,7 +287,7 @@ class AdminConnectionsTest {
         master.isCommitting = true;
         read(master);
 
-        succeed(master, new Operation.Fence());
+        assertThat(execute(master, new Operation.Fence()).state()).isEqualTo(State.OK);
 
         assertThat(master.readOnly).isTrue();
         assertThat(master.falselyAcknowledged).isZero();

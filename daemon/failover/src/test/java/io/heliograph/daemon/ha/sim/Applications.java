@@ -121,6 +121,8 @@ final class Applications {
         lastAckTime = sim.now();
         lastAckServer = server;
         sim.safety.onAck(server, transaction);
-        sim.erasures.onAck(transaction);
+        if (!server.hasReleased(transaction)) {
+            sim.erasures.onAck(transaction);
+        }
     }
 }

@@ -51,6 +51,13 @@ class ControllerSimulationTest {
         check(Profile.RELAY_LOGS, Seeds.histories(2, 200));
     }
 
+    @Tag("simulation")
+    @Tag("ha")
+    @Test
+    void when_masters_release_commits_without_an_ack_then_all_properties_hold() throws InterruptedException {
+        check(Profile.RELEASED_COMMITS, Seeds.histories(2, 200));
+    }
+
     /** Also prints how many of the histories have reached each rare state, and how many needed the operator. */
     private static void check(Profile profile, int count) throws InterruptedException {
         AtomicInteger failovers = new AtomicInteger();

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.command.Command;
+import io.heliograph.command.LossFinding;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
@@ -15,7 +16,8 @@ import java.util.Set;
  * Checks S7 against the servers' real transactions, which stay distinct when their GTIDs are reused: a rebuild erases
  * none that exists nowhere else, unless it was saved, or the operator has chosen to discard it. It erases no master, no
  * replica of the semi-sync set and no writable server, and an automatic one erases no write that an application was
- * told of. An erased server is neither promoted nor copied.
+ * told of. Released commits whose evidence is lost need only be saved; see {@link Findings}. An erased server is
+ * neither promoted nor copied.
  */
 final class Erasures {
 
@@ -103,6 +105,10 @@ final class Erasures {
         sim.check(
                 !rebuild.plan().isAutomatic() || unique.stream().noneMatch(acknowledged::contains),
                 "S7: an automatic rebuild erases acknowledged writes of " + server);
+        sim.check(
+                !rebuild.plan().isAutomatic()
+                        || roles.of(server.address()).noLossProof().finding() != LossFinding.POSSIBLY_ACKNOWLEDGED,
+                "S7: an automatic rebuild erases released commits of " + server);
         erased.add(server);
         replacedWithoutLoss.remove(server);
         count++;

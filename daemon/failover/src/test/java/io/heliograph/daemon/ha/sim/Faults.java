@@ -26,6 +26,7 @@ final class Faults {
         RESTART_SERVER(8, false),
         CRASH_ALL_SERVERS(3, false),
         CRASH_WITHOUT_DURABILITY(2, false),
+        RELEASE_COMMITS(3, false),
         RESTART_THREADS_IN_TURN(2, false),
         DISCARD_RELAY_LOG(2, false),
         TOUCH_REPLICAS_AS_MASTER_DIES(2, false),
@@ -226,6 +227,7 @@ final class Faults {
             case RESTART_SERVER -> once(() -> server.restart(random.nextBoolean()));
             case CRASH_ALL_SERVERS -> crash(sim.servers.all());
             case CRASH_WITHOUT_DURABILITY -> crashWithoutDurability();
+            case RELEASE_COMMITS -> releaseCommits();
             case RESTART_THREADS_IN_TURN -> once(() -> restartThreadsInTurn(server));
             case DISCARD_RELAY_LOG -> once(() -> discardRelayLog(server));
             case TOUCH_REPLICAS_AS_MASTER_DIES -> touchReplicasAsMasterDies();
@@ -326,6 +328,26 @@ final class Faults {
             each.flushesCommits = true;
         }));
         return later(Safety.NOTICE_MILLIS, () -> crash(victims));
+    }
+
+    /**
+     * The master is cut off with its application, and releases the commits that wait. On MariaDB, the application cancels
+     * them. On MySQL, the operator shuts the master down.
+     */
+    private Runnable releaseCommits() {
+        SimServer master = sim.master();
+        Runnable heal = inject(Kind.ISOLATE_SERVER_WITH_APPLICATION, master, sim.nodes.get(0), 0);
+        Runnable endRelease = later(random.nextLong(500, 9_000), () -> {
+            sim.trace(master + " releases its commits");
+            return master.isMariaDb() ? once(master::cancelCommits) : now(master::shutDown, () -> start(master));
+        });
+        return () -> {
+            endRelease.run();
+            if (random.nextInt(5) == 0) {
+                master.flushStatus();
+            }
+            heal.run();
+        };
     }
 
     /** Injects a fault after a delay, unless it has been ended by then. */

@@ -26,6 +26,12 @@ enum Profile {
             Kind.RESTART_SERVER,
             Kind.CUT_REPLICATION,
             Kind.ABORT),
+    RELEASED_COMMITS(
+            RareStates.RELEASED_COMMITS_LOST,
+            Kind.RELEASE_COMMITS,
+            Kind.RESTART_SERVER,
+            Kind.UNRELIABLE_STATEMENTS,
+            Kind.ACKNOWLEDGE),
     RELAY_LOGS(
             RareStates.RELAY_LOG_DISCARDED,
             Kind.TOUCH_REPLICAS_AS_MASTER_DIES,

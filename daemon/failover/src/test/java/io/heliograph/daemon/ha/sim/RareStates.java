@@ -18,6 +18,7 @@ final class RareStates {
     static final String MASTER_RESTARTED = "a master has restarted before a failover";
     static final String COMMITS_LOST = "a crash has removed commits";
     static final String RELAY_LOG_DISCARDED = "a relay log was discarded while its source was down";
+    static final String RELEASED_COMMITS_LOST = "a failover has lost commits that were released without an ACK";
     private static final String WRITES_LOST = "acknowledged writes were lost under an exemption";
 
     private static final Map<String, Predicate<ServerState>> OF_SERVERS =
@@ -35,7 +36,8 @@ final class RareStates {
                     Map.entry("needs purged", ServerState::needsPurged),
                     Map.entry("incomplete", ServerState::isIncomplete),
                     Map.entry("abandoned clone", ServerState::hasAbandonedClone),
-                    Map.entry("no acknowledged loss", ServerState::hasNoAcknowledgedLoss),
+                    Map.entry("unreviewed loss", ServerState::hasUnreviewedLoss),
+                    Map.entry("replaced losslessly", ServerState::isReplacedLosslessly),
                     Map.entry("below donor", ServerState::isBelowDonor)));
 
     private final Simulation sim;
@@ -50,7 +52,12 @@ final class RareStates {
         Stream<Enum<?>[]> ofLog =
                 Stream.of(Verdict.Cause.values(), RoleState.Protection.values(), Reparent.Kind.values());
         return Stream.concat(
-                        Stream.of(MASTER_RESTARTED, COMMITS_LOST, RELAY_LOG_DISCARDED, WRITES_LOST),
+                        Stream.of(
+                                MASTER_RESTARTED,
+                                COMMITS_LOST,
+                                RELAY_LOG_DISCARDED,
+                                RELEASED_COMMITS_LOST,
+                                WRITES_LOST),
                         Stream.concat(ofLog.flatMap(Stream::of).map(Enum::name), OF_SERVERS.keySet().stream()))
                 .toList();
     }
@@ -59,6 +66,7 @@ final class RareStates {
         RegisteredCluster cluster = sim.cluster();
         reached.add(cluster.roles().protection().name());
         cluster.roles().servers().values().forEach(each -> reached.addAll(namesOf(each)));
+        note(RELEASED_COMMITS_LOST, sim.servers.all().stream().anyMatch(sim.safety.findings::hasLostCommits));
         if (cluster.isReparenting()) {
             reached.add(sim.reparent().kind().name());
             note(MASTER_RESTARTED, sim.reparent().has(Reparent.Fact.REPROMOTION));

@@ -49,6 +49,7 @@ import org.jspecify.annotations.Nullable;
  *       every other writable server has a condition.
  *   <li>Writes are not protected after the operator has turned semi-sync off. {@link Warnings}: readiness is blocked,
  *       with a condition.
+ *   <li>A commit that its server has released without an ACK may be lost. {@link Findings} checks how that is reported.
  * </ol>
  *
  * <h2>What no node can know in time</h2>
@@ -89,6 +90,7 @@ final class Safety {
     private record Ack(SimServer.Transaction transaction, boolean isVisible, boolean isProtected) {}
 
     final Losses losses;
+    final Findings findings;
 
     private final Simulation sim;
 
@@ -143,6 +145,7 @@ final class Safety {
     Safety(Simulation sim) {
         this.sim = sim;
         this.losses = new Losses(sim);
+        this.findings = new Findings(sim);
     }
 
     SimServer current() {
@@ -161,6 +164,10 @@ final class Safety {
     // ---- applications
 
     void onAck(SimServer server, SimServer.Transaction transaction) {
+        findings.onAck(server, transaction);
+        if (server.hasReleased(transaction)) {
+            return;
+        }
         losses.onAck(transaction);
         withoutSemiSync = server == withoutSemiSync && server.waitsForAcks() ? null : withoutSemiSync;
         boolean isProtected = sim.setup.requiredAcks > 0 && server != withoutSemiSync;
@@ -459,6 +466,7 @@ final class Safety {
     // ---- the log
 
     void onCommit(@Nullable SimNode proposer, Command command, RegisteredCluster before) {
+        findings.onCommit(command, before);
         RegisteredCluster after = sim.cluster();
 
         HostPort master = before.master().address();

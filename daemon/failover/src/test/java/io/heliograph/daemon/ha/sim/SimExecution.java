@@ -129,7 +129,10 @@ public final class SimExecution<T> {
         boolean waitedForAcks = server.waitsForAcks();
         statements.add(new Statement(
                 "set read_only", server::beginReadOnly, this::isReadOnly, READ_ONLY_LOCK_DELAY_MILLIS, () -> {}));
-        add("kill clients", server::killClients);
+        add("kill clients", () -> {
+            result = server.status().commitsWithoutAck();
+            server.killClients();
+        });
         add("disable semi-sync if commits still wait", () -> {
             if (server.isReadOnlyPending()) {
                 server.setWaitsForAcks(false);
@@ -174,6 +177,17 @@ public final class SimExecution<T> {
                 server.setRequiredAcks(promote.requiredAcks());
             });
             add("enable semi-sync", () -> server.setWaitsForAcks(true));
+        }
+        if (!promote.replicaWait().isZero()) {
+            statements.add(new Statement(
+                    "await the replicas",
+                    () -> {},
+                    () -> server.semiSyncReplicas(0) >= promote.requiredAcks(),
+                    promote.replicaWait().toMillis(),
+                    () -> {
+                        result = false;
+                        statements.removeLast();
+                    }));
         }
         add("set writable", server::setWritable);
     }

@@ -278,6 +278,9 @@ final class SimOperator {
     }
 
     private boolean runSafeCommand(Remedy remedy) {
+        if (isOneOf(remedy, Advice.reviewLoss(ALIAS))) {
+            return run("heliograph acknowledge " + ALIAS);
+        }
         return changesSomething(remedy.command())
                 && !hasFailedToSave(remedy.command())
                 && run(remedy.command(), () -> sim.promises.beforeSafeStep(remedy));

@@ -202,6 +202,11 @@ public final class SimServer {
     private boolean waitsWithoutReplicas = true;
     private boolean hasFallenBack;
     private long receivedAcks;
+    private long commitsWithAck;
+    private long commitsWithoutAck;
+    /** The ids of the transactions that it has reported as successful, although they still waited for an ACK. */
+    private final BitSet released = new BitSet();
+
     private int requiredAcks = 1;
     private long ackTimeoutMillis = SimServers.DAY_MILLIS;
 
@@ -404,6 +409,8 @@ public final class SimServer {
                 }
                 hasFallenBack = true;
             }
+            commitsWithAck += waitsForAcks && !hasFallenBack ? 1 : 0;
+            commitsWithoutAck += hasFallenBack ? 1 : 0;
             complete(waiting.remove(0));
         }
         if (isReadOnlyPending && waiting.isEmpty() && !hasLongStatement && !(isDiskFull() && isWritable)) {
@@ -917,14 +924,48 @@ public final class SimServer {
         clientGeneration++;
         hasLongStatement = false;
         waiting.forEach(commit -> commit.client = null);
-        while (isMariaDb && !waiting.isEmpty()) {
-            complete(waiting.remove(0));
-        }
+        cancelCommits();
         completeCommits();
+    }
+
+    /** {@code KILL QUERY} for each waiting commit. MariaDB reports them as successful; on MySQL they keep waiting. */
+    public void cancelCommits() {
+        if (isMariaDb) {
+            releaseCommits();
+        }
+    }
+
+    /** A clean shutdown. MySQL reports the waiting commits as successful, once it counts no replica. */
+    void shutDown() {
+        if (!isMariaDb && semiSyncReplicas(0) == 0) {
+            releaseCommits();
+        }
+        kill();
+    }
+
+    private void releaseCommits() {
+        while (isRunning() && !waiting.isEmpty()) {
+            Commit commit = waiting.remove(0);
+            released.set(commit.transaction.id(), commit.client != null);
+            commitsWithoutAck++;
+            complete(commit);
+        }
+    }
+
+    /** Whether a client was told of this commit while it still waited for its ACK. */
+    boolean hasReleased(Transaction transaction) {
+        return released.get(transaction.id());
+    }
+
+    /** {@code FLUSH STATUS}, as far as semi-sync is concerned. */
+    void flushStatus() {
+        commitsWithAck = 0;
+        commitsWithoutAck = 0;
     }
 
     /** Sets the master side of semi-sync. Disabling it reports every waiting commit as successful. */
     public void setWaitsForAcks(boolean isEnabled) {
+        commitsWithoutAck += isEnabled || waiting.isEmpty() ? 0 : 1;
         waitsForAcks = isEnabled;
         hasFallenBack = false;
         settings = null;
@@ -1201,6 +1242,7 @@ public final class SimServer {
         run = Math.max(run + 1, FIRST_RUN + servers.now() / 1000);
         starts++;
         loggedAtStart = binlog.size();
+        flushStatus();
         isOutOfConnections = false;
         isApplierBlocked = false;
         hasLongStatement = false;
@@ -1554,6 +1596,12 @@ public final class SimServer {
         Map<String, String> all = new HashMap<>(settings);
         all.put(ServerStatus.BINLOG_WRITES, Integer.toString(binlog.size() - loggedAtStart));
         connectionLimit.addTo(all);
+        all.put(
+                isMariaDb ? "rpl_semi_sync_master_no_tx" : "rpl_semi_sync_source_no_tx",
+                Long.toString(commitsWithoutAck));
+        all.put(
+                isMariaDb ? "rpl_semi_sync_master_yes_tx" : "rpl_semi_sync_source_yes_tx",
+                Long.toString(commitsWithAck));
         if (source != null && isMariaDb) {
             RelayFile file = relayFiles.get(applierFile);
             int position = queued - relayLog.size() - file.queuedBefore();

@@ -35,7 +35,8 @@ final class Wire {
                 each.aliveMillis(),
                 each.silentMillis(),
                 each.downBefore(),
-                each.localNodes()));
+                each.localNodes(),
+                each.released()));
         return new Report(
                 report.kinds(),
                 report.differences(),

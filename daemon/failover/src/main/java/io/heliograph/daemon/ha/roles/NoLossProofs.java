@@ -1,0 +1,129 @@
+package io.heliograph.daemon.ha.roles;
+
+import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState;
+import io.heliograph.command.ServerState.NoLossProof;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.model.MasterEvidence;
+import io.heliograph.daemon.ha.model.MasterEvidence.ReleasedCommits;
+import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
+import io.heliograph.net.HostPort;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Finds out whether applications were told of the transactions that a lossless failover has left on its old master. The
+ * evidence is that server's count of commits without a semi-sync ACK.
+ *
+ * <ol>
+ *   <li>The entry that publishes the new master records the baseline of that count.
+ *   <li>When the old master returns, a higher count refutes the proof. Otherwise, the log notes that the fence begins.
+ *       From then on, the server's status proves no release, because the fence's own kills raise the count.
+ *   <li>The first fence reads the count once more, just before it kills. That reading completes or refutes the proof.
+ *       Only the leader's memory has this reading, so after a change of leader the finding is unknown.
+ * </ol>
+ */
+public final class NoLossProofs {
+
+    private NoLossProofs() {}
+
+    /**
+     * The first stage, for the entry that publishes the new master.
+     *
+     * @param evidence of all nodes, about the old master
+     * @param runId the process that has last accepted writes as the old master
+     * @param promoted the status of the new master
+     * @param mayHaveKilledClients whether the failover may have killed clients of the old master
+     */
+    public static NoLossProof begin(
+            List<MasterEvidence> evidence, String runId, ServerStatus promoted, boolean mayHaveKilledClients) {
+        List<ReleasedCommits> newestFirst = evidence.stream()
+                .sorted(Comparator.comparingLong(MasterEvidence::aliveMillis))
+                .flatMap(each -> Stream.ofNullable(each.released()))
+                .filter(each -> each.runId().equals(runId))
+                .toList();
+        Long baseline = newestFirst.stream()
+                .filter(each -> promoted.retrieved().contains(each.position()))
+                .map(ReleasedCommits::count)
+                .findFirst()
+                .orElse(null);
+        boolean isRefuted = newestFirst.stream()
+                .filter(each -> each.hasGrown() && !promoted.retrieved().contains(each.position()))
+                .anyMatch(each -> baseline == null || each.count() > baseline);
+        return isRefuted ? new NoLossProof.Refuted(false) : new NoLossProof.UntilFenced(mayHaveKilledClients, baseline);
+    }
+
+    /** The next stage for a reachable server other than the master. */
+    static NoLossProof next(RoleRound round, RoleState state, HostPort server) {
+        ServerState recorded = state.of(server);
+        ServerStatus status = round.at(server).server();
+        if (!recorded.isReplaced() && !state.isOutOfService(server)) {
+            return NoLossProof.UNPROVEN;
+        } else if (recorded.noLossProof() instanceof NoLossProof.Fenced fenced) {
+            return covers(fenced, status) ? fenced : NoLossProof.UNPROVEN;
+        } else if (recorded.noLossProof() instanceof NoLossProof.UntilFenced pending) {
+            return recorded.runId().equals(status.runId())
+                    ? ofReplacedProcess(round, server, pending)
+                    : ofLaterProcess(round, status, pending);
+        }
+        return recorded.noLossProof();
+    }
+
+    /** Whether a server has written nothing since its fence. */
+    public static boolean covers(NoLossProof.Fenced fenced, ServerStatus status) {
+        return GtidSet.parse(fenced.fencedGtids()).contains(status.everOriginated());
+    }
+
+    private static NoLossProof ofReplacedProcess(RoleRound round, HostPort server, NoLossProof.UntilFenced pending) {
+        ServerStatus status = round.at(server).server();
+        Long baseline = pending.baseline();
+        if (!status.isWritable() && !status.mayHaveWrittenSinceStart()) {
+            return fenced(status, false); // it had restarted before the promotion
+        }
+        boolean awaitsAcks = status.fencingAcks() > 0
+                && SemiSyncReplicas.waitsForAcks(status, round.cluster().policy());
+        long countBeforeKills = pending.mayHaveKilledClients()
+                ? round.memory().commitsWithoutAckAtFirstFence(server)
+                : status.commitsWithoutAck();
+        boolean wasSemiSyncOff = !awaitsAcks && !pending.mayHaveKilledClients(); // the fence turns it off, too
+        if (wasSemiSyncOff || (baseline != null && countBeforeKills > baseline)) {
+            // without extra transactions, this is decided after the fence
+            return hasExtraTransactions(round, status)
+                    ? new NoLossProof.Refuted(false)
+                    : status.isWritable() ? pending : fenced(status, false);
+        } else if (status.isWritable()) {
+            return awaitsAcks ? new NoLossProof.UntilFenced(true, baseline) : NoLossProof.UNPROVEN;
+        }
+        // FLUSH STATUS also clears the count of commits with an ACK, which an old master cannot raise again
+        boolean wasReset = !status.hasCommitsWithAck();
+        return fenced(
+                status,
+                baseline != null
+                        && !wasReset
+                        && (baseline == countBeforeKills || (awaitsAcks && baseline == status.commitsWithoutAck())));
+    }
+
+    /** A restart has cleared the count. The new process must have written nothing. */
+    private static NoLossProof ofLaterProcess(RoleRound round, ServerStatus status, NoLossProof.UntilFenced pending) {
+        if (!status.mayHaveWrittenSinceStart()) {
+            return status.isWritable() ? new NoLossProof.UntilFenced(true, null) : fenced(status, false);
+        }
+        boolean wasWritable = status.isWritable() || pending.mayHaveKilledClients();
+        boolean hasCommittedAlone = !status.isSemiSyncMaster() || status.commitsWithoutAck() > 0;
+        return wasWritable && hasCommittedAlone && hasExtraTransactions(round, status)
+                ? new NoLossProof.Refuted(false)
+                : NoLossProof.UNPROVEN;
+    }
+
+    /** The master can miss a round, so its last probe counts, too. */
+    private static boolean hasExtraTransactions(RoleRound round, ServerStatus old) {
+        return Stream.of(round.view(), round.probes())
+                .noneMatch(view -> view.get(round.master()).server().executed().contains(old.originated()));
+    }
+
+    private static NoLossProof fenced(ServerStatus status, boolean isProven) {
+        return new NoLossProof.Fenced(status.allTransactions().toString(), isProven);
+    }
+}

@@ -268,7 +268,7 @@ public record RoleState(long version, Protection protection, MasterState master,
             Verdict verdict = old.isIncomplete()
                     ? new Verdict.Diverged(
                             Verdict.Cause.RESTORED_GROUP, old.verdict().gtids())
-                    : old.verdict();
+                    : old.verdict().withoutRepair();
             next = next.with(server, its -> its.with(verdict)
                     .withId("", old.identity().acceptedGtids())
                     .with(old.hasUnreviewedLoss() ? old.noLossProof() : NoLossProof.UNPROVEN)

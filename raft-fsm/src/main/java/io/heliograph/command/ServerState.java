@@ -173,6 +173,11 @@ public record ServerState(
         return verdict instanceof Verdict.Diverged;
     }
 
+    /** Whether the leader is to repair the errant transactions of its verdict. */
+    public boolean awaitsRepair() {
+        return verdict instanceof Verdict.Diverged diverged && diverged.cause() == Verdict.Cause.ACCEPTED_TRANSACTIONS;
+    }
+
     public boolean isUnchecked() {
         return verdict instanceof Verdict.Unchecked;
     }
@@ -204,7 +209,7 @@ public record ServerState(
     public ServerState withSuspectGtids(String gtids) {
         return with(
                 verdict instanceof Verdict.Diverged diverged
-                        ? new Verdict.Diverged(diverged.cause(), gtids)
+                        ? diverged.withGtids(gtids)
                         : new Verdict.Unchecked(gtids));
     }
 
@@ -307,6 +312,7 @@ public record ServerState(
     boolean hasPendingWork() {
         return isReplaced()
                 || isUnchecked()
+                || awaitsRepair()
                 || mustRejoin()
                 || startsReceiver()
                 || startsApplier()

@@ -14,6 +14,11 @@ public sealed interface Verdict {
     /** Whether the server can have data that its GTID set does not show. */
     boolean hasUnknownData();
 
+    /** Turns {@link Cause#ACCEPTED_TRANSACTIONS} back into errant transactions. */
+    default Verdict withoutRepair() {
+        return this;
+    }
+
     /** No comparison has found a difference. The published master is always consistent. */
     record Consistent() implements Verdict {
 
@@ -45,7 +50,19 @@ public sealed interface Verdict {
 
         @Override
         public boolean hasUnknownData() {
-            return cause != Cause.ERRANT_TRANSACTIONS && cause != Cause.SKIPPED_TRANSACTIONS;
+            return cause != Cause.ERRANT_TRANSACTIONS
+                    && cause != Cause.SKIPPED_TRANSACTIONS
+                    && cause != Cause.ACCEPTED_TRANSACTIONS;
+        }
+
+        /** Other GTIDs cancel a repair, because the operator has not seen them. */
+        public Diverged withGtids(String next) {
+            return next.equals(gtids) ? this : new Diverged(withoutRepair().cause, next);
+        }
+
+        @Override
+        public Diverged withoutRepair() {
+            return cause == Cause.ACCEPTED_TRANSACTIONS ? new Diverged(Cause.ERRANT_TRANSACTIONS, gtids) : this;
         }
     }
 
@@ -59,6 +76,8 @@ public sealed interface Verdict {
         /** The group was restored from a snapshot in which the server was incomplete. Its data is unknown. */
         RESTORED_GROUP,
         /** Its donor diverged during the copy. On MariaDB, a copy does not list the errant transactions that it has. */
-        DIVERGED_DONOR
+        DIVERGED_DONOR,
+        /** The operator has accepted exactly these errant transactions. The leader has yet to finish their repair. */
+        ACCEPTED_TRANSACTIONS
     }
 }

@@ -2,8 +2,15 @@ package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
+import io.heliograph.daemon.cli.terminal.ExitCodes;
+import io.heliograph.daemon.cli.terminal.Progress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code heliograph unsafe}: the operator overrules a safety check, with knowledge that the nodes cannot have. */
@@ -34,12 +41,12 @@ final class UnsafeCommand {
         @Mixin
         Confirmation confirmation = new Confirmation();
 
-        final int confirmAndWrite(String action, String risk, String question) {
-            confirmation.require(this, risk, () -> "Warning: " + risk + ". " + question);
-            return write(
-                    "POST",
-                    ClusterCommand.path(alias) + "/unsafe/" + action,
-                    new RequestBody().put("server", server).text());
+        final String path(String action) {
+            return ClusterCommand.path(alias) + "/unsafe/" + action;
+        }
+
+        final RequestBody body() {
+            return new RequestBody().put("server", server);
         }
     }
 
@@ -51,16 +58,87 @@ final class UnsafeCommand {
                 "Use this after you have restored, replaced or repaired the server, and have checked"
                         + " its data yourself. The nodes forget that the server had other data, had diverged,"
                         + " lacked schemas, or was left incomplete by a rebuild. You need the role admin.",
+                "If a replica has committed errant transactions, the leader also repairs its GTIDs. Rows"
+                        + " that those transactions have changed stay different.",
                 "If the server is the master, or is promoted later, every write that it lacks is lost."
             },
-            footer = "heliograph unsafe accept-data orders db1:3306")
+            footer = {
+                "heliograph unsafe accept-data orders db2:3306 --dry-run",
+                "heliograph unsafe accept-data orders db2:3306"
+            })
     static final class AcceptData extends ServerSubcommand {
+        @Option(
+                names = "--dry-run",
+                description = "Only check, and show what would happen. This lists the errant statements and their"
+                        + " tables, without any values. The exit code is 1 if they cannot be repaired.")
+        boolean dryRun;
+
+        @Option(
+                names = "--expect",
+                paramLabel = "GTIDS",
+                description = "Refuse unless the errant transactions are still those of the dry run, which prints"
+                        + " this value.")
+        @Nullable
+        String expected;
+
         @Override
         public Integer call() {
-            return confirmAndWrite(
-                    "accept-data",
-                    "if " + server + " is the master, or is promoted later, every write that it lacks is lost",
-                    "Accept its data without a check?");
+            if (dryRun) {
+                JsonNode preview = preview();
+                String errant = preview.path("errantTransactions").asText();
+                boolean isPossible = !preview.hasNonNull("obstacle");
+                print(preview, () -> {
+                    printPreview(preview);
+                    if (isPossible && errant.matches("[\\w:,-]+")) {
+                        printLine("to accept exactly these, run: heliograph unsafe accept-data " + alias + " " + server
+                                + " --expect " + errant);
+                    }
+                });
+                return isPossible ? ExitCodes.DONE : ExitCodes.REFUSED;
+            }
+            String risk = "if " + server + " is the master, or is promoted later, every write that it lacks is lost";
+            confirmation.require(this, risk, () -> {
+                JsonNode preview = preview();
+                printPreview(preview);
+                expected = Objects.requireNonNullElse(
+                        expected, preview.path("errantTransactions").asText());
+                return "Warning: " + risk + ". Accept its data without a check?";
+            });
+            return write(
+                    "POST",
+                    path("accept-data"),
+                    body().put("expectedErrant", expected).text());
+        }
+
+        @Override
+        Duration requestTimeout() {
+            return ReparentCommand.TIMEOUT;
+        }
+
+        private JsonNode preview() {
+            try (Progress progress = progress("reading the errant transactions")) {
+                return api(timeoutOr(requestTimeout()))
+                        .call(
+                                "POST",
+                                path("accept-data"),
+                                body().flag("dryRun", true).text());
+            }
+        }
+
+        private void printPreview(JsonNode preview) {
+            printLine("errant transactions found on " + server + ": "
+                    + preview.path("transactions").size());
+            for (JsonNode each : preview.path("transactions")) {
+                List<String> tables = ApiClient.strings(each.path("tables"));
+                printLine("  " + each.path("gtid").asText()
+                        + (tables.isEmpty() ? "" : " changes rows of " + String.join(", ", tables)));
+                ApiClient.strings(each.path("statements")).forEach(statement -> printLine("    " + statement));
+            }
+            ApiClient.strings(preview.path("omissions"))
+                    .forEach(cause -> printLine("this list is incomplete: " + cause));
+            if (preview.hasNonNull("obstacle")) {
+                printLine("they cannot be repaired: " + preview.path("obstacle").asText());
+            }
         }
 
         @Override
@@ -84,10 +162,10 @@ final class UnsafeCommand {
     static final class DeclareStopped extends ServerSubcommand {
         @Override
         public Integer call() {
-            return confirmAndWrite(
-                    "declare-stopped",
-                    "if " + server + " is still running, a failover can lose the writes that only it has received",
-                    "Have you made sure that it is stopped?");
+            String risk =
+                    "if " + server + " is still running, a failover can lose the writes that only it has received";
+            confirmation.require(this, risk, () -> "Warning: " + risk + ". Have you made sure that it is stopped?");
+            return write("POST", path("declare-stopped"), body().text());
         }
 
         @Override

@@ -306,7 +306,7 @@ class ClusterCommandsTest {
         "declare-stopped a b:1, /v1/clusters/a/unsafe/declare-stopped, a failover can lose the writes",
         "release-failovers, /v1/unsafe/release-failovers, each failover can lose"
     })
-    void when_a_command_is_unsafe_then_it_names_the_loss_and_sends_nothing_until_it_is_confirmed(
+    void when_a_command_is_unsafe_then_it_names_the_loss_and_changes_nothing_until_it_is_confirmed(
             String command, String path, String loss) {
         server.respond(200, WRITTEN);
         String line = "unsafe " + command + " -e " + server.url();
@@ -315,11 +315,28 @@ class ClusterCommandsTest {
         assertThat(Run.typing("y\n", true, (line + " -o json").split(" ")).exitCode())
                 .isEqualTo(ExitCodes.USAGE);
         Run.typing("\n", true, line.split(" ")).expectFailure(ExitCodes.REFUSED, "not confirmed");
-        assertThat(server.requests).isEmpty();
+        assertThat(server.requests).allMatch(request -> request.contains("\"dryRun\":true"));
 
         assertThat(Run.typing("y\n", true, line.split(" ")).out()).containsSubsequence(loss, "[y/N]", "committed: ");
         assertThat(Run.of((line + " --yes").split(" ")).out()).startsWith("committed: ");
-        assertThat(server.requests).hasSize(2).allMatch(request -> request.startsWith("POST " + path + " "));
+        assertThat(server.requests)
+                .filteredOn(request -> !request.contains("dryRun"))
+                .hasSize(2)
+                .allMatch(request -> request.startsWith("POST " + path + " "));
+    }
+
+    @Test
+    void when_errant_transactions_are_confirmed_then_the_request_names_those_that_were_shown() {
+        server.respond(
+                200,
+                """
+                {"errantTransactions":"0-2-58","obstacle":null,"omissions":["purged"],
+                 "transactions":[{"gtid":"0-2-58","statements":["DELETE"],"tables":["shop.t"]}]}""");
+
+        assertThat(Run.typing("y\n", true, "unsafe", "accept-data", "a", "b:1", "-e", server.url())
+                        .out())
+                .containsSubsequence("0-2-58", "shop.t", "DELETE", "incomplete: purged", "[y/N]");
+        assertThat(server.requests).last().asString().contains("\"expectedErrant\":\"0-2-58\"");
     }
 
     @Test

@@ -7,7 +7,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +28,12 @@ public final class GtidSet {
 
     /** A UUID, a colon and a tag of 32 characters. */
     private static final int MAX_ORIGIN_LENGTH = 69;
+
+    /** Lower case and dashes, so that no other spelling can stand for the UUID of another server. */
+    private static final Pattern MYSQL_ORIGIN =
+            Pattern.compile("[a-z0-9]{1,8}-[0-9a-f-]{1,27}(:[a-z_][a-z0-9_]{0,31})?");
+
+    private static final Pattern MARIADB_ORIGIN = Pattern.compile("\\d{1,10}-\\d{1,10}");
 
     private @Nullable String text;
     /** The intervals of each origin, each as its first and last number. */
@@ -141,8 +149,36 @@ public final class GtidSet {
         return new GtidSet(shared, null);
     }
 
+    /** The MariaDB transactions of the domains in which the other set has none. */
+    public GtidSet outsideDomainsOf(GtidSet other) {
+        Set<String> domains = other.lastByDomain().keySet();
+        Map<String, List<long[]>> rest = new HashMap<>(origins());
+        rest.keySet().removeIf(origin -> domains.contains(domainOf(origin)));
+        return new GtidSet(rest, null);
+    }
+
+    /**
+     * The lowest single GTIDs, as the server writes them. A MariaDB origin yields only its last GTID. The result is
+     * safe in an SQL string: it is empty if any origin is not valid for this flavor.
+     */
+    public List<String> singleGtids(Flavor flavor, int limit) {
+        boolean isMySql = flavor.hasUniqueId();
+        if (!origins().keySet().stream().allMatch((isMySql ? MYSQL_ORIGIN : MARIADB_ORIGIN).asMatchPredicate())) {
+            return List.of();
+        }
+        List<String> gtids = new ArrayList<>();
+        new TreeMap<>((isMySql ? this : lastOfEachOrigin()).origins()).forEach((origin, intervals) -> {
+            for (long[] each : intervals) {
+                for (long number = each[0]; number <= each[1] && gtids.size() < limit; number++) {
+                    gtids.add(origin + (isMySql ? ":" : "-") + number);
+                }
+            }
+        });
+        return gtids;
+    }
+
     /** The last transaction of each origin. */
-    GtidSet lastOfEachOrigin() {
+    public GtidSet lastOfEachOrigin() {
         Map<String, List<long[]>> ends = new HashMap<>(origins());
         ends.replaceAll((origin, intervals) -> List.of(new long[] {last(intervals), last(intervals)}));
         return new GtidSet(ends, null);
@@ -200,8 +236,17 @@ public final class GtidSet {
     GtidSet afterOldestOf(GtidSet history) {
         Map<String, Long> oldest = new HashMap<>();
         history.origins().forEach((origin, intervals) -> oldest.merge(domainOf(origin), last(intervals), Math::min));
+        return after(oldest);
+    }
+
+    /** As {@link #afterOldestOf}, with the newest entry of each domain. */
+    GtidSet afterNewestOf(GtidSet history) {
+        return after(history.lastByDomain());
+    }
+
+    private GtidSet after(Map<String, Long> byDomain) {
         Map<String, Long> earlier = new HashMap<>();
-        origins().keySet().forEach(origin -> earlier.put(origin, oldest.getOrDefault(domainOf(origin), 0L)));
+        origins().keySet().forEach(origin -> earlier.put(origin, byDomain.getOrDefault(domainOf(origin), 0L)));
         return subtract(upTo(earlier));
     }
 

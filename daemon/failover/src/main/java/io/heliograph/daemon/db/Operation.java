@@ -2,6 +2,7 @@ package io.heliograph.daemon.db;
 
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -113,6 +114,23 @@ public sealed interface Operation<T> {
 
     /** Commits a transaction that changes no data, and returns the server's GTID set after it. */
     record WriteMarker() implements Operation<GtidSet> {}
+
+    /**
+     * Makes a master commit transactions that change no data, so that a replica's errant GTIDs no longer set it apart.
+     * MySQL commits an empty transaction with each GTID. MariaDB commits a marker in the domain of each GTID, which
+     * then replaces that GTID in the replica's position. After a second, the remaining GTIDs are left out.
+     *
+     * @param gtids from {@link GtidSet#singleGtids}
+     */
+    record CoverGtids(List<String> gtids) implements Operation<Boolean> {}
+
+    /**
+     * Starts a MariaDB applier that {@code gtid_strict_mode} has stopped. That mode is off until these GTIDs have left
+     * the server's position, or the applier has stopped again. The server itself turns it on again.
+     *
+     * @param gtids from {@link GtidSet#singleGtids}
+     */
+    record StartApplierPast(List<String> gtids) implements Operation<Boolean> {}
 
     /** Returns a client that commits despite {@code read_only}, as {@code user@host}; empty if none was seen. */
     record FindCommittingClient() implements Operation<String> {}

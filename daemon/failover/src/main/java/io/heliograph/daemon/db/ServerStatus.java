@@ -218,6 +218,11 @@ public record ServerStatus(
             return !isStarted && (error.contains("error 1236") || error.contains("error 13114"));
         }
 
+        /** Whether MariaDB's {@code gtid_strict_mode} has stopped the applier, and the receiver is connected. */
+        public boolean isOutOfOrder() {
+            return isStarted && !isApplying && error.contains("(error 1950)");
+        }
+
         /** Whether the receiver keeps trying to connect, and the source was full at its last attempt. */
         public boolean awaitsFreeConnection() {
             return isStarted && !isReceiving && error.contains("Too many connections");
@@ -813,7 +818,7 @@ public record ServerStatus(
         GtidSet shared = allTransactions().subtract(unique);
         return history.isEmpty()
                 ? unique
-                : unique.notBefore(shared).inSequenceAfter(shared).union(unique.lastOfEachOrigin());
+                : unique.afterNewestOf(shared).inSequenceAfter(shared).union(unique.lastOfEachOrigin());
     }
 
     /** Whether this process has written to its binary log, or does not say. */

@@ -86,7 +86,7 @@ public record RebuildApi(LocalNode node, LiveController controller, WriteService
                     : ReparentApi.blocked("the rebuild of " + server, blockers, checked);
         }
         Rebuild.Plan plan = check.plan();
-        String errant = check.errant().toString();
+        String errant = check.errantText();
         Planned planned = new Planned(plan.donor(), plan.method(), errant, check.warnings());
         if (isDryRun) {
             return ApiResponse.ok(new Result(checked, planned, null));

@@ -1,13 +1,20 @@
 package io.heliograph.daemon.http.v1;
 
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.admin.ClusterSetup;
+import io.heliograph.daemon.db.ErrantPreview;
+import io.heliograph.daemon.ha.explain.DivergenceText;
+import io.heliograph.daemon.ha.roles.ErrantRepair;
 import io.heliograph.daemon.ha.roles.UnsafeCheck;
+import io.heliograph.daemon.ha.runtime.ReparentPlanner.RepairPlan;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
+import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
@@ -18,16 +25,30 @@ import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** The requests of {@code heliograph unsafe}, with which the operator overrules a safety check. */
 public record UnsafeApi(
         LocalNode node, ClusterSetup setup, WriteService service, WriteHandler writes, ClusterJson json) {
 
+    private static final Duration REPAIR_TIMEOUT = Duration.ofSeconds(15);
+
+    /** The leader can change the roles between this node's check and its commit. */
+    private static final int MAX_ATTEMPTS = 5;
+
     @RequestSchema("acceptData")
+    record Accept(HostPort server, @Nullable String expectedErrant, boolean dryRun) {}
+
+    @ResponseSchema("ErrantPreview")
+    record Preview(String errantTransactions, @Nullable String obstacle, @JsonUnwrapped ErrantPreview found) {}
+
+    @RequestSchema("declareStopped")
     record Target(HostPort server) {}
 
     @ResponseSchema(value = "Written", isPart = true)
@@ -43,15 +64,87 @@ public record UnsafeApi(
     }
 
     private CompletableFuture<ApiResponse> acceptData(ApiRequest request) {
-        UnsafeCheck check = check(request);
-        return commitIf(
-                check.hasDataToAccept(),
-                request,
-                new Command.Acknowledge(check.cluster().alias(), check.server()));
+        Accept body = Json.body(request.body(), Accept.class);
+        HostPort server = body.server();
+        boolean isDryRun = DryRuns.isRequested(request, body.dryRun());
+        UnsafeCheck check = check(request, server);
+        String alias = check.cluster().alias();
+        RepairPlan plan = json.controller()
+                .planner()
+                .checkRepair(check.cluster(), server, isDryRun)
+                .filter(each -> each.view().isReachable(server))
+                .orElse(null);
+        String errant = plan == null ? "" : plan.repair().name();
+        if (isDryRun) {
+            return CompletableFuture.completedFuture(ApiResponse.ok(
+                    plan == null
+                            ? new Preview(
+                                    "",
+                                    null,
+                                    new ErrantPreview(
+                                            List.of(),
+                                            List.of("this node cannot compare " + server + " with the master")))
+                            : new Preview(errant, plan.obstacle(), plan.preview())));
+        } else if (body.expectedErrant() != null && !body.expectedErrant().equals(errant)) {
+            return CompletableFuture.completedFuture(changed(server));
+        } else if (plan == null || !plan.repair().isNeeded()) {
+            return commitIf(check.hasDataToAccept(), request, new Command.Acknowledge(alias, server));
+        } else if (plan.obstacle() != null) {
+            return commitIf(
+                    check.hasDataToAccept(),
+                    request,
+                    new Command.Acknowledge(alias, server),
+                    "the errant transactions are not repaired: " + plan.obstacle());
+        }
+        return writes.write(request, () -> beginRepair(alias, server, plan))
+                .thenCompose(response -> response.status() >= 300
+                        ? CompletableFuture.completedFuture(response)
+                        : awaitRepair(alias, server, response));
+    }
+
+    private WriteOutcome beginRepair(String alias, HostPort server, RepairPlan plan) {
+        for (int i = 0; i < MAX_ATTEMPTS; i++) {
+            RegisteredCluster cluster = node.cluster(alias);
+            ErrantRepair repair = new ErrantRepair(cluster, plan.view(), server);
+            if (repair.obstacle().isPresent()
+                    || !repair.gtids().equals(plan.repair().gtids())) {
+                break;
+            }
+            WriteOutcome outcome = service.append(
+                    new Command.SetRoleState(alias, cluster.revision().value(), repair.begun()));
+            if (!(outcome instanceof WriteOutcome.Committed done)) {
+                return outcome;
+            }
+            if (done.changed()) {
+                return done.withServerChanges(List.of(server + ": repaired the errant transactions "
+                        + DivergenceText.gtids(plan.view().get(server).server(), repair.gtids())));
+            }
+            node.catchUp();
+        }
+        return new WriteOutcome.Refused("the cluster " + alias + " has changed during the checks; try again");
+    }
+
+    private CompletableFuture<ApiResponse> awaitRepair(String alias, HostPort server, ApiResponse committed) {
+        Supplier<ServerState> state = () -> node.cluster(alias).roles().of(server);
+        return Polling.await(System.nanoTime() + REPAIR_TIMEOUT.toNanos(), 50, () -> !state.get()
+                        .awaitsRepair())
+                .thenApply(unused -> {
+                    if (state.get().awaitsRepair()) {
+                        return ProblemKind.OUTCOME_UNKNOWN.response(
+                                "the leader is still repairing " + server + "; see heliograph cluster show " + alias);
+                    }
+                    return state.get().isDiverged() ? changed(server) : json.withCluster(committed, alias);
+                });
+    }
+
+    private static ApiResponse changed(HostPort server) {
+        return ProblemKind.CONFLICT.response(
+                "the data of " + server + " is not accepted: its errant transactions have changed; repeat the dry run");
     }
 
     private CompletableFuture<ApiResponse> declareStopped(ApiRequest request) {
-        UnsafeCheck check = check(request);
+        UnsafeCheck check =
+                check(request, Json.body(request.body(), Target.class).server());
         Optional<String> refusal = check.refusalOfDeclaration();
         if (refusal.isPresent()) {
             throw HttpProblem.conflict(refusal.get());
@@ -62,8 +155,7 @@ public record UnsafeApi(
                 new Command.DeclareStopped(check.cluster().alias(), check.server()));
     }
 
-    private UnsafeCheck check(ApiRequest request) {
-        HostPort server = Json.body(request.body(), Target.class).server();
+    private UnsafeCheck check(ApiRequest request, HostPort server) {
         String alias = request.path("alias");
         node.catchUp();
         ClustersApi.requireMonitored(node, alias, server);
@@ -73,8 +165,12 @@ public record UnsafeApi(
                 .findFirst());
     }
 
-    private CompletableFuture<ApiResponse> commitIf(boolean isNeeded, ApiRequest request, Command command) {
-        return writes.write(request, () -> isNeeded ? service.append(command) : WriteOutcome.Committed.UNCHANGED)
+    private CompletableFuture<ApiResponse> commitIf(
+            boolean isNeeded, ApiRequest request, Command command, String... warnings) {
+        return writes.write(request, () -> {
+                    WriteOutcome outcome = isNeeded ? service.append(command) : WriteOutcome.Committed.UNCHANGED;
+                    return outcome instanceof WriteOutcome.Committed done ? done.with(List.of(warnings)) : outcome;
+                })
                 .thenApply(response -> json.withCluster(response, request.path("alias")));
     }
 

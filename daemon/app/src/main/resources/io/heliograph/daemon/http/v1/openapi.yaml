@@ -290,13 +290,27 @@ paths:
     post:
       operationId: acceptData
       summary: Trust the data that a server has now, without a check
-      description: If the server is the master, or is promoted later, every write that it lacks is lost.
+      description: >-
+        If the server is the master, or is promoted later, every write that it lacks is lost. If a replica has committed errant
+        transactions, the leader repairs its GTIDs. The request waits up to 15 s for that, and the repair continues afterwards.
+        If a repair is impossible, only the recorded verdict is dropped, and a warning gives the reason.
       x-role: admin
       requestBody:
         required: true
-        content: { application/json: { schema: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" } }, required: [server], additionalProperties: false } } }
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                server: { $ref: "#/components/schemas/HostPort" }
+                expectedErrant: { description: "Respond with 409 unless errantTransactions is still this, as in a dry run.", type: string }
+                dryRun: { description: Only read the errant statements., type: boolean }
+              required: [server]
+              additionalProperties: false
       responses:
-        "200": { description: "Committed, or there was nothing to change.", content: { application/json: { schema: { $ref: "#/components/schemas/Written" } } } }
+        "200":
+          description: Committed, or there was nothing to change, or the result of a dry run.
+          content: { application/json: { schema: { oneOf: [{ $ref: "#/components/schemas/Written" }, { $ref: "#/components/schemas/ErrantPreview" }] } } }
         default: { $ref: "#/components/responses/Problem" }
   /v1/clusters/{alias}/unsafe/declare-stopped:
     parameters: [{ $ref: "#/components/parameters/alias" }]
@@ -374,7 +388,7 @@ paths:
                   blockers: { description: "If there are any, the following fields are absent.", type: array, items: { $ref: "#/components/schemas/Blocker" } }
                   donor: { $ref: "#/components/schemas/HostPort" }
                   method: { enum: [clone, hook] }
-                  errantTransactions: { description: "A GTID set; empty if none is known.", type: string }
+                  errantTransactions: { description: "Their GTIDs, for display; empty if none is known.", type: string }
                   warnings: { type: array, items: { type: string } }
                   rebuild: { description: Absent after a dry run., $ref: "#/components/schemas/Rebuild" }
                 required: [alias, server, blockers]
@@ -995,7 +1009,7 @@ components:
         delivered: { type: object, additionalProperties: { $ref: "#/components/schemas/StoreFlags" } }
         unreachable: { type: array, items: { type: string } }
         warnings: { type: array, items: { type: string } }
-        serverChanges: { description: "With automatic failover: what was set on the database servers, and what semi-sync adds to each commit; one line each.", type: array, items: { type: string } }
+        serverChanges: { description: "After a repair, or with automatic failover: what was set on the database servers, and what semi-sync adds to each commit; one line each.", type: array, items: { type: string } }
         cluster: { description: "After adding, configuring, acknowledging, pausing or resuming: the resulting state.", $ref: "#/components/schemas/Cluster" }
         master: { description: "After a declaration; null while the cluster waits for its first master.", type: [string, "null"] }
         released: { description: The clusters whose failovers were released., type: array, items: { type: string } }
@@ -1323,7 +1337,7 @@ components:
               position: { description: "Its GTID set, or PostgreSQL's WAL position; null if no node reaches it.", type: [string, "null"] }
               version: { description: "Like the next two fields, from the responding node's own probe; null for PostgreSQL, and if that probe failed.", type: [string, "null"] }
               semiSync: { description: "Its semi-sync setting, such as: waits for 1 ACK, sends ACKs, off.", type: [string, "null"] }
-              errantTransactions: { description: "A GTID set, empty for none; null for the master, and if they cannot be determined.", type: [string, "null"] }
+              errantTransactions: { description: "A GTID set, empty for none; null for the master, and if they cannot be determined. On MariaDB, there can be earlier ones.", type: [string, "null"] }
               probes: { description: The last probe result of each node., type: object, additionalProperties: { $ref: "#/components/schemas/ProbeResult" } }
             required: [server, dataCentre, eligible, blocker, known, lagSeconds, state, problem, source, receiving, position, version, semiSync, errantTransactions, probes]
             additionalProperties: false
@@ -1407,6 +1421,25 @@ components:
         readiness: { description: "Afterwards; absent for all clusters.", $ref: "#/components/schemas/Readiness" }
         lastOperation: { $ref: "#/components/schemas/Operation" }
       required: [outcome, effects]
+      additionalProperties: false
+    ErrantPreview:
+      type: object
+      properties:
+        errantTransactions: { description: "A GTID set; on MariaDB, the last GTID of each origin. Empty if none is known.", type: string }
+        obstacle: { description: "Why they cannot be repaired; null if they can, or need no repair.", type: [string, "null"] }
+        transactions:
+          description: At most 100, oldest first.
+          type: array
+          items:
+            type: object
+            properties:
+              gtid: { type: string }
+              statements: { description: Each ends before its first value., type: array, items: { type: string } }
+              tables: { description: "The tables of its row events, as schema.table.", type: array, items: { type: string } }
+            required: [gtid, statements, tables]
+            additionalProperties: false
+        omissions: { description: "Why something is not listed; empty if the list is complete.", type: array, items: { type: string } }
+      required: [errantTransactions, obstacle, transactions, omissions]
       additionalProperties: false
     AbortedRebuild:
       type: object

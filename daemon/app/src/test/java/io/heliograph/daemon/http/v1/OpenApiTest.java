@@ -220,6 +220,12 @@ class OpenApiTest {
                     "{'autoFailover':true,'maxDataLoss':'5s','prefer':['" + two.address() + "']}",
                     200);
             call(node, "POST", orders + "/acknowledge", "", 200);
+            call(
+                    node,
+                    "POST",
+                    orders + "/unsafe/accept-data",
+                    "{'server':'" + three.address() + "','dryRun':true}",
+                    200);
             call(node, "POST", orders + "/unsafe/accept-data", "{'server':'" + three.address() + "'}", 200);
             call(node, "POST", orders + "/unsafe/declare-stopped", "{'server':'" + three.address() + "'}", 200);
             assertThat(call(node, "POST", orders + "/rejoin", "{'server':'" + one.address() + "'}", 409)

@@ -47,6 +47,9 @@ final class AdminSession implements AutoCloseable {
      */
     static final String SESSION_SETTINGS = "set session autocommit = 1, sql_mode = '', lock_wait_timeout = 10";
 
+    /** Changes no data, but is written to the binary log. */
+    static final String NO_OP = "flush user_resources";
+
     private final HostPort address;
 
     private final DatabaseProbe probe;
@@ -312,7 +315,7 @@ final class AdminSession implements AutoCloseable {
     GtidSet writeNoOp() throws ServerError, IOException {
         ServerSession other = connect();
         try (other) {
-            other.run("flush user_resources", TIMEOUT);
+            other.run(NO_OP, TIMEOUT);
         } catch (IOException e) {
             throw new ServerError(
                     "",

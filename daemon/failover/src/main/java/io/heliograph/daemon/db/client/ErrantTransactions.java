@@ -110,11 +110,15 @@ public final class ErrantTransactions {
         throw new ServerError("it has purged binary logs with some of these transactions");
     }
 
-    /** The list is the second event of a log, or the third if the log is encrypted. */
     private GtidSet gtidsBefore(ServerSession session, String log) throws ServerError, IOException {
         requireTime();
+        return gtidsBefore(session, log, stallTimeout);
+    }
+
+    /** The list is the second event of a log, or the third if the log is encrypted. */
+    static GtidSet gtidsBefore(ServerSession session, String log, Duration timeout) throws ServerError, IOException {
         for (Map<String, String> event :
-                session.run("show binlog events in '" + ServerSession.quoted(log) + "' limit 3", stallTimeout)) {
+                session.run("show binlog events in '" + ServerSession.quoted(log) + "' limit 3", timeout)) {
             if (GTID_LISTS.contains(event.getOrDefault("Event_type", ""))) {
                 return session.flavor().gtids(event.getOrDefault("Info", "").replaceAll("[\\[\\]\\s]", ""));
             }

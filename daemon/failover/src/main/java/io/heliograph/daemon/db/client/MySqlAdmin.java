@@ -145,6 +145,10 @@ public final class MySqlAdmin implements AutoCloseable {
             admin.set(admin.last().semiSyncVariable(true, "enabled"), semiSync.isEnabled() ? "1" : "0");
         } else if (next instanceof Operation.WriteMarker) {
             return admin.writeNoOp();
+        } else if (next instanceof Operation.CoverGtids cover) {
+            new GtidRepair(admin).cover(cover.gtids());
+        } else if (next instanceof Operation.StartApplierPast past) {
+            new GtidRepair(admin).startApplierPast(past.gtids());
         } else if (next instanceof Operation.FindCommittingClient) {
             return fencing.findCommittingClient();
         } else {

@@ -3,6 +3,7 @@ package io.heliograph.daemon.db.client;
 import static io.heliograph.daemon.db.client.ServerSession.quoted;
 
 import io.heliograph.daemon.db.CopyFacts;
+import io.heliograph.daemon.db.ErrantPreview;
 import io.heliograph.daemon.db.Filters;
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
@@ -120,6 +121,17 @@ public final class MySqlInspector implements AutoCloseable {
                     .toList();
         }
         throw new IllegalArgumentException("unknown inspection " + inspection);
+    }
+
+    /** Searches the binary logs for about 15 seconds at most. A failure is part of the result. */
+    public synchronized ErrantPreview preview(GtidSet errant) {
+        return new ErrantStatements(admin, errant, Duration.ofSeconds(15)).read();
+    }
+
+    /** What this master's admin user lacks for {@code Operation.CoverGtids}, beyond its usual privileges. */
+    public synchronized MissingPrivileges missingToCover(GtidSet errant) throws ServerError, IOException {
+        return new GtidRepair(admin)
+                .missingPrivileges(errant.lastOfEachOrigin().singleGtids(admin.flavor(), Integer.MAX_VALUE));
     }
 
     /** Queries the server's status, after connecting if necessary. */

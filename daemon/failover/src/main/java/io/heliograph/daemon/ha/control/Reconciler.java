@@ -281,6 +281,11 @@ final class Reconciler {
             context.log(Level.INFO, "Started the receiver of " + server + " in " + alias);
         } else if (run.operation() instanceof Operation.Repoint repoint) {
             context.log(Level.INFO, "Repointed " + server + " in " + alias + " to " + repoint.source());
+        } else if (run.operation() instanceof Operation.StartApplierPast) {
+            context.log(
+                    Level.INFO,
+                    "Started the applier of " + server + " in " + alias
+                            + ", with gtid_strict_mode off until its first commit");
         } else if (run.operation() instanceof Operation.DisableEvents) {
             context.log(Level.WARN, "Disabled the scheduled events of the replica " + server + " in " + alias);
         } else if (run.operation() instanceof Operation.Fence) {
@@ -309,6 +314,13 @@ final class Reconciler {
                 .forEach(server -> context.log(
                         Level.WARN,
                         "Errant transactions found in " + alias + ": " + server + " has diverged from " + master));
+        newlyMatching(next, before, ServerState::awaitsRepair)
+                .forEach(server -> context.log(
+                        Level.INFO,
+                        "Repair of " + server + " in " + alias
+                                + (next.of(server).isDiverged()
+                                        ? " cancelled: its errant transactions have changed"
+                                        : " completed")));
         newlyMatching(before, next, ServerState::needsPurged)
                 .forEach(server -> context.log(
                         Level.WARN,

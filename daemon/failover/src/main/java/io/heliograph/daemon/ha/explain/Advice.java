@@ -38,6 +38,8 @@ public final class Advice {
             Remedy.of("Wait for its rejoin, which is pending. A pause or maintenance delays it.");
     public static final Remedy AWAIT_AUTO_REBUILD =
             Remedy.of("Wait for the automatic rebuild. It needs hooks.pre-rebuild. A pause or maintenance delays it.");
+    public static final Remedy AWAIT_REPAIR =
+            Remedy.of("Wait for the repair of the accepted transactions. The leader's log shows any error.");
     public static final Remedy REPAIR_HOOK = Remedy.of("Repair the hook. The leader runs it again.");
     public static final Remedy REPAIR_REPLICA = Remedy.of("Start or repair a replica.");
     public static final Remedy MASTER_FIRST = Remedy.of(
@@ -358,6 +360,14 @@ public final class Advice {
                 "Check the data of " + server + ", and accept it as it is.",
                 Commands.acceptServer(alias, server),
                 "It can then be the master, whatever it lacks. " + UNKNOWN_LOSS);
+    }
+
+    public static Remedy repairErrant(String alias, HostPort server) {
+        return Remedy.ofLastResort(
+                "If the errant statements are harmless, keep the data of " + server
+                        + " without a copy. To see them, add --dry-run.",
+                Commands.acceptServer(alias, server),
+                "Any rows that they have changed stay different, even if it becomes the master.");
     }
 
     public static Remedy commitAlone(String alias) {

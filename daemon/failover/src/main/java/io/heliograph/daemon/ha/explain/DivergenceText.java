@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.explain;
 
 import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.ServerStatus;
 
 /** Why a server is not consistent. Each clause continues a sentence whose subject is that server's address. */
 public final class DivergenceText {
@@ -12,14 +13,20 @@ public final class DivergenceText {
 
     private DivergenceText() {}
 
-    public static String hasSuspectGtids(GtidSet suspect) {
+    /** Names some transactions of a server. MariaDB does not say how many of the numbers before the last one exist. */
+    public static String gtids(ServerStatus server, GtidSet gtids) {
+        GtidSet certain = gtids.intersection(server.certainPartOf(gtids));
+        return certain.contains(gtids) ? gtids.toString() : certain + " and possibly earlier ones";
+    }
+
+    public static String hasSuspectGtids(String suspect) {
         return "has transactions that the cluster lacked, and whose GTIDs may have been reused: " + suspect;
     }
 
     /** For a verdict whose cause no GTID shows now. */
     public static String recorded(Verdict.Cause cause) {
         return switch (cause) {
-            case ERRANT_TRANSACTIONS -> "has had errant transactions";
+            case ERRANT_TRANSACTIONS, ACCEPTED_TRANSACTIONS -> "has had errant transactions";
             case SKIPPED_TRANSACTIONS -> "was seen to lack transactions with its own id, which replication skips";
             case DUPLICATE_ID -> "has had the id of the master, and may have skipped or added transactions";
             case DIVERGED_DONOR -> "was copied from a server that diverged meanwhile";

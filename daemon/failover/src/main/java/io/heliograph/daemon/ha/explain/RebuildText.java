@@ -100,7 +100,7 @@ public final class RebuildText {
         return "cannot be the donor: it " + clause;
     }
 
-    public static String needsSaving(GtidSet errant) {
+    public static String needsSaving(String errant) {
         return "has errant transactions: " + errant + "; set hooks.pre-rebuild to save them, or add --discard-errant";
     }
 
@@ -134,14 +134,14 @@ public final class RebuildText {
                 + " restarts, and loses the settings that are not in its option file, including its own replication delay and TLS options";
     }
 
-    public static String discards(GtidSet errant) {
+    public static String discards(String errant) {
         return "errant transactions are discarded without a copy"
                 + (errant.isEmpty() ? ", if there are any" : ": " + errant);
     }
 
     // ---- the timeline
 
-    public static String saved(String file, GtidSet gtids) {
+    public static String saved(String file, String gtids) {
         return "errant transactions saved in " + file + ": " + gtids;
     }
 

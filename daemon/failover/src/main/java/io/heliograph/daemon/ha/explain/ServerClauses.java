@@ -129,7 +129,7 @@ public final class ServerClauses {
         return "is " + seconds + " s behind" + cause;
     }
 
-    public static String suspectedErrant(GtidSet suspected) {
+    public static String suspectedErrant(String suspected) {
         return "may have errant transactions, which the master does not list: " + suspected
                 + " (or they are older than a backup that the master was restored from)";
     }
@@ -174,7 +174,7 @@ public final class ServerClauses {
         return "already replicates from " + source;
     }
 
-    public static String cannotRejoin(HostPort master, GtidSet errant) {
+    public static String cannotRejoin(HostPort master, String errant) {
         return "has transactions that " + master + " lacks: " + errant + "; save them, then rebuild the server";
     }
 
@@ -192,15 +192,17 @@ public final class ServerClauses {
                 + " of them are monitored: an unknown one could have the only copy of a transaction";
     }
 
-    public static String errant(GtidSet errant) {
+    public static String errant(String errant) {
         return "has errant transactions: " + errant;
     }
 
-    /** @param errant empty if they are not known */
     public static String diverged(HostPort master, GtidSet errant) {
-        return errant.isEmpty()
-                ? "has transactions that " + master + " lacks"
-                : "has " + errant.sizeText() + " that " + master + " lacks: " + errant;
+        return "has " + errant.sizeText() + " that " + master + " lacks: " + errant;
+    }
+
+    /** For transactions whose number is not known. */
+    public static String diverged(HostPort master, String gtids) {
+        return "has transactions that " + master + " lacks: " + gtids;
     }
 
     public static String applyingWhatOthersLack(GtidSet transactions) {

@@ -554,7 +554,8 @@ public final class Candidates {
                 isUncertain
                         ? new Fault(
                                 Kind.SUSPECTED_ERRANT_TRANSACTIONS,
-                                ServerClauses.suspectedErrant(difference.errant()),
+                                ServerClauses.suspectedErrant(
+                                        DivergenceText.gtids(view.get(server).server(), difference.errant())),
                                 Condition.ERRANT_TRANSACTIONS)
                         : new Fault(
                                 Kind.ERRANT_TRANSACTIONS,
@@ -568,9 +569,12 @@ public final class Candidates {
         GtidSet errant = divergence.hasLiveMaster() ? difference.errant() : probe.errant();
         GtidSet skipped = difference.skipped();
         if (!errant.isEmpty()) {
-            return probe.source() != null && probe.server().everOriginated().contains(errant)
-                    ? ServerClauses.errant(errant)
-                    : ServerClauses.diverged(master, errant);
+            String gtids = DivergenceText.gtids(probe.server(), errant);
+            if (probe.source() != null && probe.server().everOriginated().contains(errant)) {
+                return ServerClauses.errant(gtids);
+            }
+            boolean isCountKnown = probe.server().certainPartOf(errant).contains(errant);
+            return isCountKnown ? ServerClauses.diverged(master, errant) : ServerClauses.diverged(master, gtids);
         } else if (!skipped.isEmpty()) {
             return probe.source() == null
                     ? ServerClauses.wouldSkipOwnTransactions(skipped)
@@ -578,7 +582,7 @@ public final class Candidates {
         }
         return difference.suspect().isEmpty()
                 ? DivergenceText.recorded(verdict.cause())
-                : DivergenceText.hasSuspectGtids(difference.suspect());
+                : DivergenceText.hasSuspectGtids(DivergenceText.gtids(probe.server(), difference.suspect()));
     }
 
     private static Optional<Fault> lagFault(ServerStatus status) {

@@ -14,6 +14,7 @@ import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.Prerequisite;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Advice;
+import io.heliograph.daemon.ha.explain.DivergenceText;
 import io.heliograph.daemon.ha.explain.PreflightText;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.explain.RebuildText;
@@ -125,7 +126,7 @@ public final class RebuildCheck {
     public List<String> warnings() {
         List<String> warnings = new ArrayList<>();
         if (options.discardsErrant()) {
-            warnings.add(RebuildText.discards(errant()));
+            warnings.add(RebuildText.discards(errantText()));
         }
         if (!uniqueSchemas().isEmpty()) {
             warnings.add(SchemaText.discards(uniqueSchemas()));
@@ -167,6 +168,11 @@ public final class RebuildCheck {
         return (recipient.isConnected() ? unique.subtract(unique.of(source.id())) : unique)
                 .union(Divergence.suspectOn(roles.of(server), status))
                 .union(writtenSinceErasure());
+    }
+
+    /** The {@link #errant} transactions for the operator; empty for none. */
+    public String errantText() {
+        return DivergenceText.gtids(recipient.server(), errant());
     }
 
     /**
@@ -292,7 +298,7 @@ public final class RebuildCheck {
         }
         return errant().isEmpty() || site.hooks().contains(Hook.PRE_REBUILD)
                 ? Optional.empty()
-                : blocker(Kind.ERRANT_TRANSACTIONS, server, RebuildText.needsSaving(errant()));
+                : blocker(Kind.ERRANT_TRANSACTIONS, server, RebuildText.needsSaving(errantText()));
     }
 
     /** {@code RESET MASTER} erases the GTIDs and the binary logs of errant transactions, but not their rows. */

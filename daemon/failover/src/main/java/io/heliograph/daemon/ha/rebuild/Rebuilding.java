@@ -21,6 +21,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.Tables;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.DivergenceText;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.explain.SchemaText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
@@ -341,7 +342,7 @@ public final class Rebuilding {
         } else if (saved.file().isEmpty()) {
             return fail(RebuildText.NO_FILE);
         }
-        Step step = step(Step.Type.SAVED, RebuildText.saved(saved.file(), saved.gtids()));
+        Step step = step(Step.Type.SAVED, RebuildText.saved(saved.file(), DivergenceText.gtids(status, saved.gtids())));
         if (rebuild().timeline().stream().map(Step::text).noneMatch(step.text()::equals)) {
             return commit(rebuild().with(step));
         }
@@ -372,7 +373,8 @@ public final class Rebuilding {
                         state.of(server).isIncomplete()));
         work().unusedErasure = copying.erasure();
         if (copying.plan().discardsErrant()) {
-            copying = copying.with(step(Step.Type.DATA_LOSS, RebuildText.discards(errant)));
+            copying =
+                    copying.with(step(Step.Type.DATA_LOSS, RebuildText.discards(DivergenceText.gtids(status, errant))));
         }
         if (!uniqueSchemas.isEmpty()) {
             copying = copying.with(step(Step.Type.DATA_LOSS, SchemaText.discards(uniqueSchemas)));

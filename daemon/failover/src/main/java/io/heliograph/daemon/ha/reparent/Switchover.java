@@ -6,6 +6,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Advice;
+import io.heliograph.daemon.ha.explain.DivergenceText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -83,7 +84,8 @@ final class Switchover {
         if (errant.isEmpty()) {
             return List.of();
         }
-        String problem = ServerClauses.errant(errant);
+        String problem =
+                ServerClauses.errant(DivergenceText.gtids(round.at(candidate).server(), errant));
         return round.at(master).writable()
                 ? Action.await(candidate, problem, abort())
                 : round.rollBack(candidate + " " + problem);

@@ -69,7 +69,10 @@ public final class RejoinCheck {
         Divergence.Difference difference = Divergence.of(cluster, view).differenceOf(server);
         GtidSet errant = difference.errant();
         if (!errant.isEmpty()) {
-            return blocker(Kind.ERRANT_TRANSACTIONS, server, ServerClauses.cannotRejoin(master, errant));
+            return blocker(
+                    Kind.ERRANT_TRANSACTIONS,
+                    server,
+                    ServerClauses.cannotRejoin(master, DivergenceText.gtids(status, errant)));
         }
         Remedy accept = Advice.rebuild(cluster.alias(), server).or(Advice.acceptData(cluster.alias(), server));
         if (!difference.suspect().isEmpty()

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.roles;
 
 import io.heliograph.command.RoleState;
 import io.heliograph.command.ServerState.NoLossProof;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Now;
@@ -21,7 +22,7 @@ import java.util.Optional;
  * the table of what the leader may change.
  *
  * <p>This class orders the parts: {@link Verdicts}, {@link ReplacedMasters}, {@link MasterRole}, {@link Rejoining},
- * {@link ReplicaRole}, {@link SemiSyncSet} and {@link Rebuilding}.
+ * {@link ReplicaRole}, {@link SemiSyncSet}, {@link ErrantRepair} and {@link Rebuilding}.
  *
  * <p>A round either commits a new {@link RoleState}, or runs operations that the committed one allows. So the log
  * always knows first, and any leader can finish what another one has begun.
@@ -105,15 +106,30 @@ public final class Roles {
         actions.addAll(
                 cluster.isChangingMaster()
                         ? rejoining.prefetchPurgedGtids()
-                        : Action.firstOf(semiSync::releaseCommits, masterRole::maintainMaster));
+                        : Action.firstOf(semiSync::releaseCommits, masterRole::maintainMaster, this::coverErrantGtids));
         if (round.hasWritableMaster()) {
             round.maintainedReplicas()
-                    .forEach(server -> actions.addAll(
-                            state.of(server).mustRejoin()
+                    .forEach(server -> actions.addAll(Action.firstOf(
+                            () -> state.of(server).awaitsRepair()
+                                    ? repairOf(server).onReplica()
+                                    : List.of(),
+                            () -> state.of(server).mustRejoin()
                                     ? rejoining.rejoin(server)
-                                    : replicaRole.maintainReplica(server)));
+                                    : replicaRole.maintainReplica(server))));
         }
         return actions.stream().distinct().toList();
+    }
+
+    private List<Action> coverErrantGtids() {
+        return state.all(ServerState::awaitsRepair).stream()
+                .filter(server -> canMasterCommit())
+                .flatMap(server -> repairOf(server).onMaster().stream())
+                .limit(1)
+                .toList();
+    }
+
+    private ErrantRepair repairOf(HostPort server) {
+        return new ErrantRepair(cluster, view, server);
     }
 
     /**
@@ -153,6 +169,9 @@ public final class Roles {
     /** What the log must know before any operation runs. */
     private RoleState nextState() {
         RoleState next = verdicts.next(now.millis());
+        for (HostPort server : state.all(ServerState::awaitsRepair)) {
+            next = repairOf(server).withProgress(next);
+        }
         for (HostPort server : round.replicas()) {
             NoLossProof proof = NoLossProofs.next(round, next, server);
             next = next.with(server, its -> its.with(proof));

@@ -5,6 +5,7 @@ import io.heliograph.daemon.db.OptionFile;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.LoginCheck;
 import io.heliograph.daemon.db.client.ServerRequest;
+import io.heliograph.daemon.ha.explain.DivergenceText;
 import io.heliograph.daemon.ha.model.Checklist.Need;
 import io.heliograph.daemon.ha.model.Checklist.State;
 import io.heliograph.daemon.ha.runtime.Doctor.User;
@@ -69,7 +70,8 @@ final class DoctorSettings {
                         server,
                         Need.SWITCHOVER,
                         State.WARNING,
-                        "has errant transactions: " + errant + "; save them, then rebuild the server");
+                        "has errant transactions: " + DivergenceText.gtids(status, errant)
+                                + "; save them, then rebuild the server");
             }
             exam.needs(server).flushCommits = (isPromotable || server.equals(exam.master)) && !status.flushesCommits();
         }

@@ -5,6 +5,7 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.CopyFacts;
+import io.heliograph.daemon.db.ErrantPreview;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Outcome;
@@ -31,6 +32,7 @@ import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.rebuild.RebuildCheck;
 import io.heliograph.daemon.ha.reparent.Attempt;
 import io.heliograph.daemon.ha.reparent.Preflight;
+import io.heliograph.daemon.ha.roles.ErrantRepair;
 import io.heliograph.daemon.ha.roles.SetupCheck;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.masters.WriteOutcome;
@@ -243,6 +245,39 @@ public final class ReparentPlanner {
                     each -> facts.getOrDefault(each, Outcome.failed(Outcome.State.NOT_SENT, ConditionText.NO_RESPONSE)),
                     System.currentTimeMillis());
             return new RebuildCheck(cluster, view(cluster, servers), server, options, site);
+        });
+    }
+
+    /**
+     * What {@code heliograph unsafe accept-data} has found on a server.
+     *
+     * @param obstacle why a repair is impossible; null if it is possible, or not needed
+     */
+    public record RepairPlan(ClusterView view, ErrantRepair repair, @Nullable String obstacle, ErrantPreview preview) {}
+
+    /** As {@link #read}, for {@code heliograph unsafe accept-data}. Only a dry run reads the binary logs. */
+    public Optional<RepairPlan> checkRepair(RegisteredCluster cluster, HostPort server, boolean isDryRun) {
+        return withServers(cluster, servers -> {
+            ClusterView view = view(cluster, servers);
+            ErrantRepair repair = new ErrantRepair(cluster, view, server);
+            HostPort master = cluster.master().address();
+            String obstacle = !repair.isNeeded()
+                    ? null
+                    : repair.obstacle()
+                            .map(clause -> server + " " + clause)
+                            .or(() -> ServerRequest.outcomeOf(
+                                            () -> servers.get(master).missingToCover(repair.gtids()))
+                                    .result()
+                                    .filter(missing -> !missing.isEmpty())
+                                    .map(missing -> "missing privileges on " + master + "; " + missing.advice()))
+                            .orElse(null);
+            return new RepairPlan(
+                    view,
+                    repair,
+                    obstacle,
+                    isDryRun && !repair.gtids().isEmpty()
+                            ? servers.get(server).preview(repair.gtids())
+                            : ErrantPreview.NONE);
         });
     }
 

@@ -18,6 +18,7 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.FailoverPlan;
+import io.heliograph.daemon.ha.roles.ErrantRepair;
 import io.heliograph.daemon.ha.roles.RejoinCheck;
 import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.Durability;
@@ -270,6 +271,13 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
             return found.withFact(memoryTables.get()).withRemedy(Advice.convertMemoryTables());
         } else if (at(server).writable()) {
             return found.withRemedy(Advice.stopChangedServer(server)); // it has the data of another cluster
+        }
+        ErrantRepair repair = new ErrantRepair(cluster, view, server);
+        if (repair.isNeeded() && repair.obstacle().isEmpty()) {
+            return found.withRemedy(
+                    stateOf(server).awaitsRepair()
+                            ? Advice.AWAIT_REPAIR
+                            : Advice.rebuild(alias(), server).or(Advice.repairErrant(alias(), server)));
         }
         Divergence.Difference difference = Divergence.of(cluster, view).differenceOf(server);
         boolean isOnlyRecorded =

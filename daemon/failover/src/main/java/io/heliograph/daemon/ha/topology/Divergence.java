@@ -109,7 +109,7 @@ public final class Divergence {
         Cause cause = gtids.isEmpty() ? Cause.SKIPPED_TRANSACTIONS : Cause.ERRANT_TRANSACTIONS;
         if (recorded instanceof Verdict.Diverged diverged) {
             gtids = gtids.union(GtidSet.parse(diverged.gtids()));
-            cause = diverged.cause();
+            cause = diverged.withGtids(gtids.abridged().toString()).cause();
         }
         return new Verdict.Diverged(
                 difference.hasIdOfMaster() ? Cause.DUPLICATE_ID : cause,
@@ -188,7 +188,15 @@ public final class Divergence {
         }
         return missing.isEmpty() || !masterStatus.isWritable()
                 ? missing
-                : missing.subtract(possiblyUnlistedByMaster(missing, server));
+                : missing.subtract(possiblyUnlistedByMaster(missing, server)).subtract(inRepairElsewhere(server));
+    }
+
+    /** A replica can receive the empty transactions of a repair before the master lists them. */
+    private GtidSet inRepairElsewhere(HostPort server) {
+        return cluster.roles().all(ServerState::awaitsRepair).stream()
+                .filter(other -> !other.equals(server))
+                .map(other -> GtidSet.parse(cluster.roles().of(other).verdict().gtids()))
+                .reduce(GtidSet.NONE, GtidSet::union);
     }
 
     /**
@@ -366,7 +374,10 @@ public final class Divergence {
         return cluster.roles().of(server).identity().id().equals(idOf(server));
     }
 
-    /** The errant transactions of a server, for display; null if they cannot be determined, and for the master. */
+    /**
+     * The errant transactions of a server that {@link ServerStatus#certainPartOf certainly exist}, for display; null if
+     * they cannot be determined, and for the master.
+     */
     public static @Nullable GtidSet knownErrant(HostPort server, RegisteredCluster cluster, ClusterView view) {
         ProbeResult probe = view.get(server);
         if (server.equals(cluster.master().address())
@@ -377,6 +388,6 @@ public final class Divergence {
         Divergence divergence = of(cluster, view);
         // during a reparent, the new master's last probe can predate the old master's last transactions
         boolean isKnown = probe.source() != null || (divergence.hasLiveMaster() && !cluster.isReparenting());
-        return isKnown ? divergence.extraOn(server) : null;
+        return isKnown ? probe.server().certainPartOf(divergence.extraOn(server)) : null;
     }
 }

@@ -247,8 +247,10 @@ final class Safety {
                                 || operation instanceof Operation.AdmitReceiver)
                         && (roles.of(server).isInSemiSyncSet()
                                 || roles.of(server).mustRejoin());
+        boolean isOfRepair = operation instanceof Operation.StartApplierPast
+                && roles.of(server).awaitsRepair();
         sim.check(
-                isOfReparent || finishesRestart || keepsSemiSync,
+                isOfReparent || isOfRepair || finishesRestart || keepsSemiSync,
                 change + (isPaused ? " during a pause" : ", which is in maintenance"));
     }
 
@@ -626,6 +628,7 @@ final class Safety {
                     !isNew
                             || !earlier.verdict().gtids().isEmpty()
                             || each.differsFrom(sim.master())
+                            || each.hasFlushedPrivileges
                             || each.lacksOwnTransactionsOf(sim.master())
                             || earlier.identity().id().equals(sim.master().id())
                             || each.hasTwin(),

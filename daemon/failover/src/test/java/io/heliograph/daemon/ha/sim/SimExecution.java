@@ -11,6 +11,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,6 +95,18 @@ public final class SimExecution<T> {
         } else if (operation instanceof Operation.WriteMarker) {
             commit("write a marker", QUERY_TIMEOUT_MILLIS, () -> {});
             add("read the position", () -> result = server.status().executed());
+        } else if (operation instanceof Operation.CoverGtids cover) {
+            cover.gtids()
+                    .forEach(gtid -> commit(
+                            "cover a GTID",
+                            QUERY_TIMEOUT_MILLIS,
+                            client -> (server.isMariaDb() || server.commitEmpty(gtid)) && server.writeAsAdmin(client),
+                            () -> {}));
+        } else if (operation instanceof Operation.StartApplierPast) {
+            add(
+                    "suspend gtid_strict_mode",
+                    () -> server.strictModeResumesAt = server.servers().now() + 5_000);
+            add("start replica sql_thread", () -> start(server::startApplier));
         } else if (operation instanceof Operation.FindCommittingClient) {
             add("read the process list", () -> result = server.committingClient());
         } else if (operation instanceof Operation.EnableEvents enable) {
@@ -306,9 +320,14 @@ public final class SimExecution<T> {
 
     /** A statement that is written to the binary log, and so waits for semi-sync ACKs. */
     private void commit(String text, long timeoutMillis, Runnable change) {
+        commit(text, timeoutMillis, server::writeAsAdmin, change);
+    }
+
+    private void commit(
+            String text, long timeoutMillis, Predicate<Consumer<SimServer.Transaction>> write, Runnable change) {
         Runnable begin = () -> {
             isCommitted = false;
-            if (server.writeAsAdmin(transaction -> isCommitted = true)) {
+            if (write.test(transaction -> isCommitted = true)) {
                 change.run();
             }
         };

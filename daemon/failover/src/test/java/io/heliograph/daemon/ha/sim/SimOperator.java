@@ -4,6 +4,7 @@ import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Master;
+import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Remedy;
@@ -21,6 +22,7 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.rebuild.RebuildCheck;
 import io.heliograph.daemon.ha.reparent.Preflight;
+import io.heliograph.daemon.ha.roles.ErrantRepair;
 import io.heliograph.daemon.ha.roles.RejoinCheck;
 import io.heliograph.daemon.ha.roles.SetupCheck;
 import io.heliograph.daemon.ha.roles.UnsafeCheck;
@@ -407,6 +409,14 @@ final class SimOperator {
         boolean hasDiverged = !isPromoted
                 && sim.cluster().roles().of(server).isDiverged()
                 && sim.servers.get(server).differsFrom(sim.master());
+        if (sim.cluster().monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL
+                && !sim.servers.get(server).hasMoreThan(sim.master())) {
+            ErrantRepair repair = new ErrantRepair(sim.cluster(), read(), server);
+            if (repair.isNeeded() && repair.obstacle().isEmpty()) {
+                return commit(
+                        new Command.SetRoleState(ALIAS, sim.cluster().revision().value(), repair.begun()));
+            }
+        }
         return !hasDiverged
                 && (!unsafeCheck(server).hasDataToAccept() || commit(new Command.Acknowledge(ALIAS, server)));
     }

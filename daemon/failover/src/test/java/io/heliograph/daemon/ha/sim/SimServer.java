@@ -17,6 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -55,7 +56,10 @@ public final class SimServer {
      * @param origin the id of the server that committed it first
      * @param number the sequence number of its GTID
      */
-    public record Transaction(int id, int origin, long number, long time) {}
+    public record Transaction(int id, int origin, long number, long time) {
+        /** The id of every transaction that changes no data. Each server counts as having it. */
+        static final int NO_DATA = -1;
+    }
 
     /**
      * The contents of a data directory, without the settings of replication.
@@ -244,6 +248,15 @@ public final class SimServer {
     boolean flushesCommits = true;
     boolean truncatesAtRecovery;
 
+    /** MariaDB's {@code gtid_strict_mode}. */
+    boolean isGtidStrict;
+
+    /** Until then, that mode is off. */
+    long strictModeResumesAt;
+
+    /** Whether it may have errant transactions although it has the data of its master. */
+    boolean hasFlushedPrivileges;
+
     /** Whether each status has another id, process and GTID origin, as that of a compromised server can. */
     boolean forgesIdentity;
 
@@ -362,6 +375,28 @@ public final class SimServer {
 
     /** Commits despite {@code read_only}. On a replica, that is an errant transaction. */
     public boolean writeAsAdmin(Consumer<Transaction> client) {
+        return commit(servers::nextTransactionId, idIndex, nextNumber(), client);
+    }
+
+    /** Commits a statement that changes no data, despite {@code read_only}. */
+    void flushPrivileges() {
+        hasFlushedPrivileges = true;
+        commit(() -> Transaction.NO_DATA, idIndex, nextNumber(), transaction -> {});
+    }
+
+    /** MySQL's empty transaction after {@code set gtid_next}. */
+    boolean commitEmpty(String gtid) {
+        String[] parts = gtid.split("[-:]", -1);
+        int origin = Integer.parseInt(parts[1]) - 1;
+        long number = Long.parseLong(parts[2]);
+        return number > logged[origin] && commit(() -> Transaction.NO_DATA, origin, number, transaction -> {});
+    }
+
+    private long nextNumber() {
+        return 1 + (isMariaDb ? Arrays.stream(logged).max().orElseThrow() : logged[idIndex]);
+    }
+
+    private boolean commit(IntSupplier id, int origin, long number, Consumer<Transaction> client) {
         if (!isRunning() || isDiskFull()) {
             return false;
         }
@@ -371,8 +406,7 @@ public final class SimServer {
             }
             return false;
         }
-        long last = isMariaDb ? Arrays.stream(logged).max().orElseThrow() : logged[idIndex];
-        Transaction transaction = new Transaction(servers.nextTransactionId(), idIndex, last + 1, servers.now());
+        Transaction transaction = new Transaction(id.getAsInt(), origin, number, servers.now());
         log(transaction);
         waiting.add(new Commit(transaction, client));
         completeCommits();
@@ -383,7 +417,9 @@ public final class SimServer {
         binlog.add(transaction);
         forgetFlushedWrites();
         recentWrites.add(servers.now());
-        data.set(transaction.id());
+        if (transaction.id() != Transaction.NO_DATA) {
+            data.set(transaction.id());
+        }
         logged[transaction.origin()] = transaction.number();
     }
 
@@ -420,7 +456,7 @@ public final class SimServer {
     }
 
     private void complete(Commit commit) {
-        committed[idIndex] = commit.transaction.number();
+        committed[commit.transaction.origin()] = commit.transaction.number();
         if (commit.client != null) {
             commit.client.accept(commit.transaction);
         }
@@ -437,7 +473,7 @@ public final class SimServer {
 
     /** Whether the transaction is in its binary log. */
     public boolean has(Transaction transaction) {
-        return data.get(transaction.id());
+        return transaction.id() == Transaction.NO_DATA || data.get(transaction.id());
     }
 
     /** Whether it has a transaction that the master lacks, or has passed over one that the master has. */
@@ -646,7 +682,10 @@ public final class SimServer {
     private void readBinlog(SimServer from, int limit) {
         while (relayLog.size() < limit && sourcePosition < from.binlog.size() && !isDiskFull()) {
             Transaction next = from.binlog.get(sourcePosition);
-            if (next.number() > Math.max(logged[next.origin()], retrieved[next.origin()])) {
+            // MariaDB begins after the replica's last GTID, and so passes over an accepted errant transaction
+            boolean isPassed =
+                    isMariaDb && next.id() == Transaction.NO_DATA && from.binlog.indexOf(lastReceived) > sourcePosition;
+            if (!isPassed && next.number() > Math.max(logged[next.origin()], retrieved[next.origin()])) {
                 if (Math.max(next.time(), discardedAt) + receiveLagMillis > servers.now()) {
                     break;
                 }
@@ -687,6 +726,11 @@ public final class SimServer {
             if (isApplierBroken) {
                 isApplying = false;
                 applierError = "Duplicate entry '1' for key 'PRIMARY'";
+            } else if (isGtidStrict
+                    && servers.now() >= strictModeResumesAt
+                    && next.number() <= binlog.get(binlog.size() - 1).number()) {
+                isApplying = false;
+                applierError = "GTID conflicts with the binary log (error 1950)";
             } else if (next.time() + delayMillis > servers.now()) {
                 return;
             } else if (next.origin() == idIndex && !isPostgres) {
@@ -1192,7 +1236,7 @@ public final class SimServer {
             return;
         }
         List<Transaction> lost = binlog.subList(binlog.size() - count, binlog.size());
-        lost.forEach(each -> data.clear(each.id()));
+        lost.stream().filter(each -> each.id() != Transaction.NO_DATA).forEach(each -> data.clear(each.id()));
         lost.clear();
         lostCommits += count;
         waiting.clear();

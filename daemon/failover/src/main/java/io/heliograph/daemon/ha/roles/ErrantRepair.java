@@ -1,0 +1,178 @@
+package io.heliograph.daemon.ha.roles;
+
+import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState;
+import io.heliograph.command.Verdict;
+import io.heliograph.daemon.db.Flavor;
+import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.UnsafeText;
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.plan.Action;
+import io.heliograph.daemon.ha.topology.Divergence;
+import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Repairs the errant transactions that a replica has committed itself, after {@code heliograph unsafe accept-data}. No
+ * row changes on any server.
+ *
+ * <ol>
+ *   <li>The command records the accepted GTIDs in the verdict, which stays diverged.
+ *   <li>The master runs {@link Operation.CoverGtids}. A MariaDB replica may also need
+ *       {@link Operation.StartApplierPast}.
+ *   <li>When the reads show that, the verdict becomes consistent. Any other difference cancels the repair instead.
+ * </ol>
+ *
+ * <p>Each step follows from the log and the reads alone, so any leader continues, with any master.
+ */
+public final class ErrantRepair {
+
+    /** A replica must not be able to make its master commit without an end. */
+    private static final int MAX_COMMITS = 10_000;
+
+    private static final int COMMITS_PER_ROUND = 10;
+
+    private final RegisteredCluster cluster;
+    private final ClusterView view;
+    private final HostPort server;
+    private final ServerState recorded;
+    private final ServerStatus replica;
+    private final ServerStatus master;
+    private final Divergence divergence;
+    private final Divergence.Difference difference;
+
+    /** @param server one of the servers of a monitored MySQL or MariaDB cluster */
+    public ErrantRepair(RegisteredCluster cluster, ClusterView view, HostPort server) {
+        this.cluster = cluster;
+        this.view = view;
+        this.server = server;
+        this.recorded = cluster.roles().of(server);
+        this.replica = view.get(server).server();
+        this.master = view.get(cluster.master().address()).server();
+        this.divergence = Divergence.of(cluster, view);
+        this.difference = divergence.differenceOf(server);
+    }
+
+    /** The transactions that the operator would accept. On MariaDB, not every number in the set need exist. */
+    public GtidSet gtids() {
+        return difference.extra().compacted();
+    }
+
+    /** Identifies the {@link #gtids} between a dry run and the command; on MariaDB, by the last GTID of each origin. */
+    public String name() {
+        return isMySql() ? gtids().toString() : String.join(",", gtids().singleGtids(flavor(), MAX_COMMITS));
+    }
+
+    /** Whether a new verdict alone would not last, or a repair has begun. */
+    public boolean isNeeded() {
+        return !difference.errant().isEmpty() || recorded.awaitsRepair();
+    }
+
+    /** Why the leader cannot repair the server now, as a clause about it; empty if it can. */
+    public Optional<String> obstacle() {
+        if (recorded.isReplaced()) {
+            return Optional.of(UnsafeText.IS_REPLACED);
+        } else if (!canCompare()
+                || !Replicas.isDownstreamOf(server, cluster.master().address(), view)) {
+            return Optional.of(UnsafeText.HAS_NO_WORKING_MASTER);
+        } else if (!differsOnlyByOwnWrites()) {
+            return Optional.of(UnsafeText.DIFFERS_OTHERWISE);
+        } else if (!replica.isReplicating() && !isOutOfOrder()) {
+            return Optional.of(UnsafeText.DOES_NOT_REPLICATE);
+        }
+        int commits = gtids().singleGtids(flavor(), MAX_COMMITS + 1).size();
+        return commits == 0 || commits > MAX_COMMITS || !gtids().abridged().contains(gtids())
+                ? Optional.of(UnsafeText.hasTooMany(MAX_COMMITS))
+                : Optional.empty();
+    }
+
+    private boolean canCompare() {
+        return divergence.isComparable(server) && !cluster.isChangingMaster();
+    }
+
+    /** An empty transaction with another server's GTID would make the cluster skip that server's real transaction. */
+    private boolean differsOnlyByOwnWrites() {
+        return replica.everOriginated().contains(gtids())
+                && difference.skipped().isEmpty()
+                && !divergence.verdictOf(server).hasUnknownData()
+                && !cluster.roles().isOutOfService(server)
+                && master.sources().stream()
+                        .allMatch(source -> gtids().of(source.id()).isEmpty())
+                && cluster.servers().stream()
+                        .filter(other -> !other.equals(server) && !view.isSecondAddress(other))
+                        .allMatch(other -> gtids().of(divergence.idOf(other)).isEmpty());
+    }
+
+    /** The state whose commit begins a repair that has no {@link #obstacle}. */
+    public RoleState begun() {
+        GtidSet accepted = gtids();
+        RoleState next = cluster.roles();
+        for (HostPort absent : next.all(ServerState::isUnchecked)) {
+            // it will receive these GTIDs from the master
+            next = next.with(
+                    absent,
+                    its -> its.withSuspectGtids(GtidSet.parse(its.verdict().gtids())
+                            .subtract(accepted)
+                            .toString()));
+        }
+        Verdict verdict = new Verdict.Diverged(Verdict.Cause.ACCEPTED_TRANSACTIONS, accepted.toString());
+        return next.with(server, its -> its.with(verdict));
+    }
+
+    /** Finishes or cancels a repair that has begun, if that is due. */
+    RoleState withProgress(RoleState next) {
+        if (!canCompare() || !next.of(server).awaitsRepair()) {
+            return next;
+        } else if (!gtids().toString().equals(recorded.verdict().gtids()) || !differsOnlyByOwnWrites()) {
+            return next.with(
+                    server, its -> its.with(divergence.verdictOf(server).withoutRepair()));
+        }
+        String accepted =
+                divergence.acceptedGtids(server).union(gtids()).abridged().toString();
+        return uncovered().isEmpty()
+                ? next.with(server, its -> its.withId(replica.id(), accepted).with(Verdict.CONSISTENT))
+                : next;
+    }
+
+    /** The next operation on the master. Call only if {@link #withProgress} has changed nothing. */
+    List<Action> onMaster() {
+        // on MariaDB, any transaction that is on its way to the replica serves as the marker
+        GtidSet due = isMySql()
+                ? uncovered()
+                : uncovered().outsideDomainsOf(master.position().subtract(replica.executed()));
+        return due.isEmpty() || obstacle().isPresent()
+                ? List.of()
+                : Action.run(
+                        cluster.master().address(),
+                        new Operation.CoverGtids(due.singleGtids(flavor(), COMMITS_PER_ROUND)));
+    }
+
+    /** As {@link #onMaster}, for the replica. */
+    List<Action> onReplica() {
+        return isOutOfOrder() && obstacle().isEmpty()
+                ? Action.run(server, new Operation.StartApplierPast(uncovered().singleGtids(flavor(), MAX_COMMITS)))
+                : List.of();
+    }
+
+    private GtidSet uncovered() {
+        return gtids().intersection(replica.position()).subtract(master.executed());
+    }
+
+    private boolean isOutOfOrder() {
+        return replica.sources().stream().anyMatch(ServerStatus.Source::isOutOfOrder);
+    }
+
+    private boolean isMySql() {
+        return flavor().hasUniqueId();
+    }
+
+    /** By an id, because the probes of other nodes have no version. The replica decides only without a master. */
+    private Flavor flavor() {
+        return Flavor.ofId(divergence.hasLiveMaster() ? master.id() : replica.id());
+    }
+}

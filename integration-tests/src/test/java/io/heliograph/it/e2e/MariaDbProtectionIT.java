@@ -3,6 +3,7 @@ package io.heliograph.it.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.testing.Patience;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
@@ -53,5 +54,49 @@ class MariaDbProtectionIT extends ProtectionContract {
 
     private int rows(int server) throws SQLException {
         return Integer.parseInt(servers.query(server, "select count(*) from numbers"));
+    }
+
+    @Test
+    void when_errant_transactions_are_accepted_in_strict_mode_then_two_failovers_succeed() throws Exception {
+        repairAndFailOverTwice("--gtid-strict-mode");
+    }
+
+    @Test
+    void when_the_applier_is_slow_during_a_repair_then_strict_mode_stays_off_until_its_commit() throws Exception {
+        start("--gtid-strict-mode");
+        application.stop();
+        servers.run(
+                3, "do master_gtid_wait('" + servers.query(1, "select @@gtid_binlog_pos") + "')", "flush privileges");
+        // takes longer on server 3 than the time that an applier gets to start
+        servers.run(
+                1,
+                "set binlog_format = statement",
+                "insert into numbers values (sleep(if(@@global.server_id = 3, 8, 0)) - 1)");
+        awaitCandidates(2);
+
+        heliograph(acceptData(3) + " --yes");
+
+        awaitCandidates(2, 3);
+        eventually("strict mode", () -> assertThat(servers.query(3, "select @@gtid_strict_mode + 0"))
+                .isEqualTo("1"));
+    }
+
+    @Test
+    void when_errant_transactions_of_an_idle_cluster_are_accepted_then_the_server_restores_strict_mode()
+            throws Exception {
+        start("--gtid-strict-mode", "--slave-parallel-threads=2");
+        application.stop();
+        servers.run(3, "flush privileges", "flush privileges", "set gtid_domain_id = 7", "flush privileges");
+        awaitCandidates(2);
+        assertThat(cli(acceptData(3) + " --dry-run").stdout()).contains("grant binlog replay");
+        servers.run(1, "set sql_log_bin = 0", "grant binlog replay on *.* to " + MariaDbReplicas.ADMIN);
+
+        heliograph(acceptData(3) + " --yes");
+
+        awaitCandidates(2, 3);
+        eventually("strict mode", () -> assertThat(servers.query(3, "select @@gtid_strict_mode + 0"))
+                .isEqualTo("1"));
+        heliograph("switchover orders --candidate " + servers.address(3));
+        awaitCandidates(1, 2);
     }
 }

@@ -16,6 +16,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
@@ -376,11 +377,78 @@ abstract class ProtectionContract {
         awaitProtectionBy(replica);
     }
 
+    @Test
+    void when_errant_transactions_are_accepted_then_two_failovers_succeed() throws Exception {
+        repairAndFailOverTwice("--loose-gtid-strict-mode=0");
+    }
+
+    /** A job has run {@code flush privileges} on every server. Server 3 has further errant transactions. */
+    void repairAndFailOverTwice(String... serverOptions) throws Exception {
+        start(serverOptions);
+        servers.run(1, "grant replication slave on *.* to " + MariaDbReplicas.ADMIN);
+        servers.run(1, "create table notes (note longtext) comment 'x' /* " + "x".repeat(300_000) + " */");
+        for (int replica : List.of(2, 3)) {
+            eventually("the table", () -> assertThat(servers.query(replica, "show tables like 'notes'"))
+                    .isNotEmpty());
+        }
+        for (int server : List.of(1, 2, 3)) {
+            servers.run(server, "flush privileges");
+        }
+        awaitCandidates();
+        eventually("the advice", () -> assertThat(topology().path("problems").toString())
+                .contains(acceptData(2), acceptData(3))
+                .doesNotContain("0-2:1-"));
+        String outdated = commandIn(heliograph(acceptData(3) + " --dry-run"));
+        heliograph("pause orders --for 1h");
+        servers.run(
+                3,
+                "flush local binary logs",
+                servers.either("do 0", "set global super_read_only = 0"),
+                "create user bob identified by 'secret'",
+                "set binlog_format = row",
+                "insert into notes values ('secret')",
+                servers.either("do 0", "set binlog_transaction_compression = 1"),
+                "delete from notes");
+        heliograph("resume orders");
+        assertThat(cli(outdated).stderr()).contains("have changed");
+
+        String ofSecond = heliograph(acceptData(2) + " --dry-run");
+        String ofThird = heliograph(acceptData(3) + " --dry-run");
+        assertThat(ofSecond).contains(": 1\n", "flush privileges").doesNotContain("incomplete");
+        assertThat(ofThird.toLowerCase(Locale.ROOT))
+                .containsSubsequence(": 4\n", "flush privileges", "create user", ".notes", "insert", ".notes", "delete")
+                .doesNotContain("secret", "incomplete");
+        heliograph(commandIn(ofSecond));
+        heliograph(commandIn(ofThird));
+        awaitProtectionBy(2, 3);
+        awaitCandidates(2, 3);
+
+        servers.kill(1);
+        int replica = otherThan(expectAnySuccessor("first failover after the repair"));
+        awaitProtectionBy(replica);
+        heliograph("acknowledge orders");
+        awaitCandidates(replica);
+        killMasterAndExpect(replica, "second failover after the repair");
+    }
+
     // ---- steps
 
-    void heliograph(String command) {
-        CliResult result = NODE.get().cli((command + " -e " + node.httpUri()).split(" "));
+    String acceptData(int server) {
+        return "unsafe accept-data orders " + servers.address(server);
+    }
+
+    private static String commandIn(String dryRun) {
+        return dryRun.substring(dryRun.indexOf("unsafe accept-data")).strip() + " --yes";
+    }
+
+    CliResult cli(String command) {
+        return NODE.get().cli((command + " -e " + node.httpUri()).split(" "));
+    }
+
+    String heliograph(String command) {
+        CliResult result = cli(command);
         assertThat(result.exitCode()).as("%s: %s", command, result).isZero();
+        return result.stdout();
     }
 
     private void killMasterAndExpect(int successor, String event) throws SQLException {

@@ -112,7 +112,7 @@ final class UnsafeCommand {
 
         @Override
         Duration requestTimeout() {
-            return ReparentCommand.TIMEOUT;
+            return Duration.ofSeconds(45); // the node reads the servers, and then searches or waits for 15 s
         }
 
         private JsonNode preview() {

@@ -6,12 +6,17 @@ import static org.awaitility.Awaitility.await;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.testing.Patience;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("standalone")
 @Tag("ha")
 class MariaDbProtectionIT extends ProtectionContract {
+
+    private static final String CANCEL_WARNING = "its clients cancel commits";
 
     MariaDbProtectionIT() {
         super(RelayedServers.Product.MARIADB);
@@ -50,6 +55,61 @@ class MariaDbProtectionIT extends ProtectionContract {
         expectMaster(replica, "restart with truncation in the cooldown");
         eventually("the advice", () -> assertThat(topology().toString())
                 .contains("of its own, which it would skip", "heliograph rebuild"));
+    }
+
+    @Test
+    void when_a_client_cancels_a_waiting_commit_then_readiness_and_doctor_warn_but_a_failover_runs() throws Exception {
+        start();
+        servers.network(1).slow(Duration.ofMillis(50)); // so that a commit waits long enough to be found
+        eventually("a released commit", () -> {
+            String session = servers.query(
+                    1,
+                    "select id from information_schema.processlist where state like 'Waiting for semi-sync%' and user = '"
+                            + MariaDbReplicas.APPLICATION + "'");
+            assertThat(session).isNotEmpty();
+            servers.run(1, "kill query " + session);
+            assertThat(commitsWithoutAck(1)).isPositive();
+        });
+        servers.network(1).heal();
+
+        eventually("the warning", () -> assertThat(
+                        topology().at("/readiness/warnings").toString())
+                .contains(CANCEL_WARNING));
+        assertThat(doctor()).contains(CANCEL_WARNING);
+
+        awaitProtectionBy(2, 3);
+        servers.kill(1);
+        expectAnySuccessor("failover despite the warning");
+    }
+
+    @Test
+    void when_only_heliograph_has_released_commits_then_no_warning_blames_the_clients() throws Exception {
+        start();
+        servers.run(2, "stop replica io_thread");
+        servers.run(3, "stop replica io_thread");
+        eventually("committing alone", () -> assertThat(commitsWithoutAck(1)).isPositive());
+        assertNoCancelWarning();
+        servers.run(2, "start replica io_thread");
+        servers.run(3, "start replica io_thread");
+        awaitProtectionBy(2, 3);
+        assertNoCancelWarning();
+
+        for (int candidate : List.of(2, 1)) {
+            heliograph("switchover orders --candidate " + servers.address(candidate));
+            expectMaster(candidate, "switchover");
+            awaitProtectionBy(candidate == 2 ? 1 : 2, 3);
+            assertNoCancelWarning();
+        }
+    }
+
+    private void assertNoCancelWarning() {
+        always("no warning", SEVERAL_ROUNDS, () -> assertThat(topology().toString())
+                .doesNotContain(CANCEL_WARNING));
+        assertThat(doctor()).doesNotContain(CANCEL_WARNING);
+    }
+
+    private String doctor() {
+        return node.post(CLUSTER + "/doctor", Map.of()).orThrow().toString();
     }
 
     private int rows(int server) throws SQLException {

@@ -1,14 +1,25 @@
 package io.heliograph.it.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.heliograph.it.servers.MariaDbReplicas;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("standalone")
 @Tag("ha")
 class MySql84ProtectionIT extends ProtectionContract {
+
+    /** A replica needs more than ten round trips to connect. */
+    private static final Duration ROUND_TRIP = Duration.ofMillis(70);
 
     MySql84ProtectionIT() {
         super(RelayedServers.Product.MYSQL_8_4);
@@ -67,5 +78,66 @@ class MySql84ProtectionIT extends ProtectionContract {
 
         assertThat(servers.query(1, withoutAck)).isEqualTo(before);
         awaitCandidates(3);
+    }
+
+    @Test
+    void when_an_account_is_created_as_soon_as_a_switchover_allows_it_then_the_new_master_does_not_hang()
+            throws Exception {
+        start();
+        servers.network(2).slow(ROUND_TRIP);
+        Future<Boolean> creation = createUserOnceWritable(2);
+
+        heliograph("switchover orders --candidate " + servers.address(2));
+
+        assertCreatedWithAck(creation, 2);
+        expectMaster(2, "switchover with CREATE USER");
+        awaitProtectionBy(1, 3);
+    }
+
+    @Test
+    void when_an_account_is_created_as_soon_as_a_failover_allows_it_then_the_new_master_does_not_hang()
+            throws Exception {
+        start();
+        heliograph("cluster configure orders --no-promote " + servers.address(3));
+        awaitCandidates(2);
+        servers.network(2).slow(ROUND_TRIP);
+        Future<Boolean> creation = createUserOnceWritable(2);
+
+        servers.kill(1);
+
+        assertCreatedWithAck(creation, 2);
+        expectMaster(2, "failover with CREATE USER");
+        awaitProtectionBy(3);
+    }
+
+    /** While this statement waits for its ACK, MySQL accepts no login, not even from the replica that would send it. */
+    private Future<Boolean> createUserOnceWritable(int server) throws SQLException {
+        Connection connection = servers.connect(server);
+        FutureTask<Boolean> creation = new FutureTask<>(() -> {
+            try (connection;
+                    Statement statement = connection.createStatement()) {
+                await("a writable server")
+                        .atMost(SOON.multipliedBy(2))
+                        .pollInterval(Duration.ofMillis(5))
+                        .until(() -> isWritable(statement));
+                return statement.execute("create user newcomer");
+            }
+        });
+        new Thread(creation, "create-user").start();
+        return creation;
+    }
+
+    private static boolean isWritable(Statement statement) throws SQLException {
+        try (ResultSet result = statement.executeQuery("select @@global.read_only")) {
+            return result.next() && !result.getBoolean(1);
+        }
+    }
+
+    private void assertCreatedWithAck(Future<Boolean> creation, int server) throws SQLException {
+        assertThat(creation).as("CREATE USER").succeedsWithin(SOON);
+        servers.network(server).heal();
+        assertThat(commitsWithoutAck(server))
+                .as("commits that had to be released")
+                .isZero();
     }
 }

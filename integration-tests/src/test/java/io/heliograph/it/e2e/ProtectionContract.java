@@ -32,11 +32,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  */
 abstract class ProtectionContract {
 
-    private static final Duration SOON = Patience.seconds(30);
-    private static final String CLUSTER = "/v1/clusters/orders";
+    static final Duration SOON = Patience.seconds(30);
+    static final String CLUSTER = "/v1/clusters/orders";
 
     /** Longer than the leader needs to act on a change. */
-    private static final Duration SEVERAL_ROUNDS = Duration.ofSeconds(3);
+    static final Duration SEVERAL_ROUNDS = Duration.ofSeconds(3);
 
     /** The documented time until a master commits alone, and from a replica's return to the next write. */
     private static final Duration FIVE_SECONDS = Duration.ofSeconds(5);
@@ -535,7 +535,7 @@ abstract class ProtectionContract {
         await(what).atMost(SOON).untilAsserted(() -> withTopology(assertion));
     }
 
-    private void always(String what, Duration time, ThrowingRunnable assertion) {
+    void always(String what, Duration time, ThrowingRunnable assertion) {
         await(what)
                 .during(time)
                 .atMost(time.plus(SOON))
@@ -576,6 +576,13 @@ abstract class ProtectionContract {
                 .at(pointer)
                 .forEach(address -> numbers.add(servers.addresses().indexOf(address.asText()) + 1));
         return numbers;
+    }
+
+    int commitsWithoutAck(int server) throws SQLException {
+        return Integer.parseInt(servers.query(
+                server,
+                "select variable_value from " + servers.either("information_schema", "performance_schema")
+                        + ".global_status where variable_name like 'Rpl_semi_sync_%_no_tx'"));
     }
 
     /** Whether receiver and applier run. */

@@ -4,6 +4,7 @@
 #   integration-tests/traffic.sh [--seed N] [--minutes M] [--semi-sync] [--no-fence] [--hook | --common | --reparent [--async] [--server S]]
 #                                [--picture FILE] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --endurance N [--seed N] [--server S] [--logs DIRECTORY] [--no-build]
+#   integration-tests/traffic.sh --partition plain|query-timeout|shutdown [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --upgrade [--former COMMIT|DIRECTORY] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --pools [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --production [--server S] [--async] [--steps STEP,...] [--rows N] [--logs DIRECTORY] [--no-build]
@@ -15,8 +16,8 @@
 #   --hook       the promotion script calls Heliograph, which otherwise detects the promotion
 #   --reparent   Heliograph runs the switchovers and failovers, without the promotion script; implies --semi-sync
 #   --async      with --reparent or --production: no semi-sync; a failover may lose the last five seconds before a master died
-#   --server S   with --reparent, --endurance, --pools or --production: mariadb (default), mariadb-11.8 (not with --endurance),
-#                mysql-8.0, mysql-8.4 or mysql-9
+#   --server S   with --reparent, --endurance, --partition, --pools or --production: mariadb (default), mariadb-11.8 (not with
+#                --endurance or --partition), mysql-8.0, mysql-8.4 or mysql-9
 #   --common     instead of Heliograph, the promotion script publishes the master, and HAProxy is reloaded
 #   --picture F  draw the first failover after a master is killed into this SVG file
 #   --logs D     keep the logs of the nodes in this directory
@@ -46,6 +47,14 @@
 # Each fault ends after the failover, and each round when all servers are healthy and the cluster is protected. The last line reads
 # "rounds=… acknowledged=… lost=0 split-brain=0 checksums=equal rebuilds=… saved-files=…". The exit code is 0 if it has these three
 # values, every round healed, and no node stopped. MariaDB needs mariadb-backup, which install-servers.sh installs.
+#
+# --partition cuts off the master's data centre in the same cluster, together with 16 clients that use MySQL Connector/J. The last line
+# reads "finding=… missing=… saved=… unsaved=0 problems=0". The exit code is 0 if the cluster healed, every missing row was saved, and
+# the outcome is as below. MySQL also needs "install-servers.sh mysqlbinlog".
+#
+#   plain          the clients have a socket timeout; no row is missing, and the finding is not-acknowledged
+#   query-timeout  on MariaDB, the clients call setQueryTimeout; rows are missing, and the finding is possibly-acknowledged
+#   shutdown       on MySQL, the isolated master is restarted cleanly; rows are missing, and the finding is unknown
 #
 # --upgrade sets the same cluster up on MariaDB, with a former build. It upgrades two nodes, rolls them back, and upgrades all three. While
 # the versions are mixed, each build leads a switchover and a failover. The last line and the exit code are those of --endurance. The run
@@ -77,6 +86,7 @@ classpath_file="$here/target/test-classpath.txt"
 seed=
 minutes=2
 rounds=
+partition=
 upgrade=no
 former=
 pools=no
@@ -100,12 +110,17 @@ fail() {
 
 while [ $# -gt 0 ]; do
   case "$1" in
-    --seed | --minutes | --endurance | --server | --picture | --logs | --steps | --rows | --former) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
+    --seed | --minutes | --endurance | --partition | --server | --picture | --logs | --steps | --rows | --former) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
     --minutes | --picture | --no-fence | --hook | --common) scenario_option="$1" ;;&
     --steps | --rows) production_option="$1" ;;&
     --endurance)
       [[ "$2" =~ ^([1-9][0-9]?|100)$ ]] || fail "--endurance must be a number from 1 to 100, not '$2'"
       rounds="$2" practice=reparent
+      options+=("$1" "$2") && shift
+      ;;
+    --partition)
+      [[ "$2" =~ ^(plain|query-timeout|shutdown)$ ]] || fail "--partition must be plain, query-timeout or shutdown, not '$2'"
+      partition="$2" practice=reparent
       options+=("$1" "$2") && shift
       ;;
     --upgrade) upgrade=yes practice=reparent ;;
@@ -145,6 +160,13 @@ elif [ -n "$production_option" ]; then
   fail "$production_option needs --production"
 fi
 [ "$async" = no ] || scenario_option=--async
+if [ -n "$partition" ]; then
+  [ -z "$rounds$scenario_option" ] || fail "--partition excludes ${scenario_option:---endurance}"
+  [[ "$pools" = no && "$production" = no && "$upgrade" = no ]] || fail "--partition excludes --pools, --production and --upgrade"
+  [ "$server" != mariadb-11.8 ] || fail "--partition excludes --server $server: it rebuilds with the installed mariadb-backup"
+  [[ "$partition" != query-timeout || "$server" = mariadb ]] || fail "--partition query-timeout needs --server mariadb"
+  [[ "$partition" != shutdown || "$server" = mysql-* ]] || fail "--partition shutdown needs MySQL, such as --server mysql-8.4"
+fi
 # shellcheck source=former-build.sh
 . "$here/former-build.sh"
 if [ "$upgrade" = yes ]; then
@@ -164,7 +186,7 @@ fi
 [ "$practice$async" != reparentno ] || semi_sync=yes
 [ "$async" = no ] || [ "$practice$semi_sync" = reparentno ] || fail "--async needs --reparent or --production, and excludes --semi-sync"
 [[ "$server" =~ ^(mariadb(-11\.8)?|mysql-(8\.0|8\.4|9))$ ]] || fail "--server must be mariadb, mariadb-11.8, mysql-8.0, mysql-8.4 or mysql-9, not '$server'"
-[ "$server" = mariadb ] || [ "$practice" = reparent ] || fail "--server $server needs --reparent, --endurance, --pools or --production"
+[ "$server" = mariadb ] || [ "$practice" = reparent ] || fail "--server $server needs --reparent, --endurance, --partition, --pools or --production"
 [ "$server" != mariadb-11.8 ] || [ -z "$rounds" ] || fail "--endurance excludes --server $server: it rebuilds with the installed mariadb-backup"
 [ -n "$seed" ] || seed="$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')"
 [[ "$seed" =~ ^[0-9]{1,18}$ ]] || fail "--seed must be a number, not '$seed'"
@@ -178,6 +200,7 @@ done
 length="$minutes minutes"
 [ -z "$rounds" ] || length="$rounds rounds"
 [ "$pools" = no ] || length=pools
+[ -z "$partition" ] || length="partition ($partition)"
 [ "$upgrade" = no ] || length="upgrade from $former"
 [ "$production" = no ] || length=production
 printf 'seed %s, %s, %s, %s, semi-sync: %s\n' "$seed" "$length" "$practice" "$server" "$semi_sync"

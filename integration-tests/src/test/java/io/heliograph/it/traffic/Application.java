@@ -13,7 +13,7 @@ import java.util.List;
 /** Writes numbered rows, and connects again after an error. */
 final class Application implements AutoCloseable {
 
-    /** Id of the application that uses no proxy; the others have the number of their data centre. */
+    /** Id of the application that uses no proxy; those behind a proxy have the number of their data centre. */
     static final int DIRECT = 0;
 
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(1);
@@ -28,12 +28,20 @@ final class Application implements AutoCloseable {
     private final long pauseMillis;
     private final long retryMillis;
     private final boolean waitsWhileReadOnly;
+    private final Duration queryTimeout;
     private final List<Acknowledged> acknowledged = new ArrayList<>();
     private final Thread thread = new Thread(this::run, "application");
     private volatile String url;
     private volatile boolean closed;
 
-    private Application(int id, String url, Duration pause, Duration retryPause, boolean waitsWhileReadOnly) {
+    private Application(
+            int id,
+            String url,
+            Duration pause,
+            Duration retryPause,
+            boolean waitsWhileReadOnly,
+            Duration queryTimeout) {
+        this.queryTimeout = queryTimeout;
         this.waitsWhileReadOnly = waitsWhileReadOnly;
         this.retryMillis = retryPause.toMillis();
         this.pauseMillis = pause.toMillis();
@@ -49,7 +57,8 @@ final class Application implements AutoCloseable {
                 Database.url(centre.proxyAddress(), CONNECT_TIMEOUT, Duration.ofSeconds(3)),
                 pause,
                 pause,
-                false);
+                false,
+                Duration.ZERO);
     }
 
     /**
@@ -58,7 +67,8 @@ final class Application implements AutoCloseable {
      * the server is frozen.
      */
     static Application direct(DataCentre server, Duration retryPause) {
-        return new Application(DIRECT, directUrl(server), server.database().writePause(), retryPause, false);
+        return new Application(
+                DIRECT, directUrl(server), server.database().writePause(), retryPause, false, Duration.ZERO);
     }
 
     /**
@@ -67,7 +77,16 @@ final class Application implements AutoCloseable {
      */
     static Application beside(DataCentre server) {
         Duration pause = Duration.ofMillis(40);
-        return new Application(server.number(), directUrl(server), pause, pause, true);
+        return new Application(server.number(), directUrl(server), pause, pause, true, Duration.ZERO);
+    }
+
+    /** Starts an application with MySQL's own driver. A timeout of zero means none. */
+    static Application withConnectorJ(int id, String address, Duration socketTimeout, Duration queryTimeout) {
+        String url = "jdbc:mysql://%s/heliograph?connectTimeout=%d&socketTimeout=%d"
+                .formatted(address, CONNECT_TIMEOUT.toMillis(), socketTimeout.toMillis());
+        // the pauses differ, so that the timeouts of several applications do not all expire together
+        Duration pause = Duration.ofMillis(100 + 50L * (id % 10));
+        return new Application(id, url, pause, pause, true, queryTimeout);
     }
 
     void pinTo(DataCentre server) {
@@ -94,6 +113,7 @@ final class Application implements AutoCloseable {
             try (Connection connection =
                             DriverManager.getConnection(connected, DataCentre.APPLICATION, DataCentre.PASSWORD);
                     PreparedStatement insert = connection.prepareStatement(INSERT)) {
+                insert.setQueryTimeout((int) queryTimeout.toSeconds());
                 while (!closed && connected.equals(url)) {
                     insert.setInt(1, id);
                     insert.setInt(2, ++number);

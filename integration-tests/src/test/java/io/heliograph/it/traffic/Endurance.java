@@ -29,7 +29,8 @@ import org.awaitility.core.ConditionTimeoutException;
 /**
  * Kills, freezes or cuts off the master again and again, and waits each time until the cluster has healed itself. After
  * the set-up, only the applications write to a server, and the nodes get no request that changes anything.
- * {@link RollingUpgrade} runs the same rounds and checks, between its own steps.
+ * {@link RollingUpgrade} runs the same rounds and checks, between its own steps. {@link Partition} uses the
+ * same cluster, with its own checks.
  */
 final class Endurance {
 
@@ -115,6 +116,11 @@ final class Endurance {
      * acknowledged rows, and all checksums are equal.
      */
     boolean run(Steps steps) throws IOException, SQLException {
+        return complete(steps) && report();
+    }
+
+    /** Runs the steps, and stops the applications. After a failure, prints the logs and returns false. */
+    boolean complete(Steps steps) throws IOException {
         try {
             awaitRedundancy();
             steps.run();
@@ -126,7 +132,7 @@ final class Endurance {
             System.out.printf("problem after %d complete rounds: %s%n", rounds.size(), e.getMessage());
             return false;
         }
-        return report();
+        return true;
     }
 
     /** Each three rounds have every fault once, so a longer run begins like a shorter one with the same seed. */
@@ -150,6 +156,23 @@ final class Endurance {
         rounds.add(runRound(Fault.SWITCHOVER));
     }
 
+    /** Cuts the master's data centre off, and waits for the failover. The caller ends the cut. */
+    void cutOffMaster() throws IOException {
+        begin(Fault.CUT, master);
+        awaitSuccessorOf(master);
+    }
+
+    DataCentre master() {
+        return master;
+    }
+
+    private void awaitSuccessorOf(DataCentre old) {
+        await("a new master", () -> {
+            master = heliograph.master().orElse(old);
+            return master != old;
+        });
+    }
+
     private Round runRound(Fault fault) throws IOException, SQLException {
         DataCentre old = master;
         String name = "round %2d: %-6s %s".formatted(rounds.size() + 1, fault.title(), old);
@@ -163,10 +186,7 @@ final class Endurance {
         long from = Application.now();
         try {
             begin(fault, old);
-            await("a new master", () -> {
-                master = heliograph.master().orElse(old);
-                return master != old;
-            });
+            awaitSuccessorOf(old);
             awaitWrites(connected);
             end(fault, old);
             awaitRedundancy();
@@ -239,7 +259,7 @@ final class Endurance {
         TrafficRun.awaitReplicas(centres, master);
     }
 
-    private void awaitWrites(List<Application> applications) {
+    void awaitWrites(List<Application> applications) {
         long since = Application.now();
         await("a write of each application", () -> applications.stream().allMatch(each -> each.hasWrittenSince(since)));
     }
@@ -256,7 +276,7 @@ final class Endurance {
                 });
     }
 
-    private List<Application> writers() {
+    List<Application> writers() {
         return Stream.concat(proxied.stream(), Stream.of(direct)).toList();
     }
 
@@ -274,11 +294,11 @@ final class Endurance {
                 rows,
                 areEqual ? "equal" : "different",
                 rounds.stream().filter(Round::isRebuilt).count(),
-                heliograph.countSavedFiles());
+                heliograph.savedFiles().size());
         return areEqual && problems.isEmpty();
     }
 
-    private boolean compareChecksums() throws SQLException {
+    boolean compareChecksums() throws SQLException {
         Set<Long> checksums = new HashSet<>();
         for (DataCentre centre : centres) {
             long checksum = Long.parseLong(centre.query("checksum table traffic extended", "Checksum"));

@@ -218,6 +218,14 @@ final class HeliographPractice implements Practice {
         });
     }
 
+    /** Runs an operator's command, and throws {@link IllegalStateException} if it fails. */
+    void command(String... arguments) {
+        CliResult result = cli(arguments);
+        if (result.exitCode() != 0) {
+            throw new IllegalStateException("heliograph " + String.join(" ", arguments) + " failed: " + result);
+        }
+    }
+
     private CliResult cli(String... arguments) {
         return Distribution.cli(
                 List.of(arguments), Map.of("XDG_CONFIG_HOME", directory.path().toString()));
@@ -335,13 +343,15 @@ final class HeliographPractice implements Practice {
         return send(request(at, "/v1/clusters/orders").GET().build());
     }
 
+    /** The changes of master, newest first; an empty object if the node does not respond. */
+    JsonNode history(DataCentre at) {
+        return send(request(at, "/v1/history").GET().build());
+    }
+
     /** Time of the last master change, in microseconds since the epoch. */
     long published() {
         return centres.stream()
-                .map(centre -> send(request(centre, "/v1/history").GET().build())
-                        .path(0)
-                        .path("time")
-                        .asText(""))
+                .map(centre -> history(centre).path(0).path("time").asText(""))
                 .filter(time -> !time.isEmpty())
                 .mapToLong(time -> ChronoUnit.MICROS.between(Instant.EPOCH, Instant.parse(time)))
                 .max()
@@ -588,14 +598,14 @@ final class HeliographPractice implements Practice {
     }
 
     /** The files with errant transactions on all nodes. */
-    long countSavedFiles() throws IOException {
-        long count = 0;
+    List<Path> savedFiles() throws IOException {
+        List<Path> all = new ArrayList<>();
         for (DataCentre centre : centres) {
             Path saved = directory.path().resolve("deployment/" + centre + "/data/errant");
             try (Stream<Path> files = Files.list(Files.createDirectories(saved))) {
-                count += files.count();
+                files.forEach(all::add);
             }
         }
-        return count;
+        return all;
     }
 }

@@ -89,22 +89,34 @@ final class Recipes {
      */
     void startProxy(Path cli) throws IOException {
         List<String> blocks = Documentation.blocks(GUIDES + "haproxy.md", "haproxy");
-        String configuration = (blocks.get(0) + "\n" + blocks.get(3))
-                .lines()
+        String recipe = (blocks.get(0) + "\n" + blocks.get(3))
+                .replace("127.0.0.1:3306", PROXY_FOR_WRITES)
+                .replace("127.0.0.1:3307", PROXY_FOR_READS);
+        parts.add(startHaProxy(centre, cli, recipe));
+    }
+
+    /** Starts HAProxy without Consul at this address. It closes all connections when its data centre is isolated. */
+    static HaProxy startProxyWithQuorumCheck(DataCentre centre, Path cli, String address) throws IOException {
+        List<String> blocks = Documentation.blocks(GUIDES + "haproxy.md", "haproxy");
+        String recipe =
+                blocks.get(0).replaceFirst(" *http-after-response", blocks.get(2) + "\n$0") + "\n" + blocks.get(1);
+        return startHaProxy(centre, cli, recipe.replace("127.0.0.1:3306", address));
+    }
+
+    private static HaProxy startHaProxy(DataCentre centre, Path cli, String recipe) throws IOException {
+        String configuration = recipe.lines()
                 // the guide has two servers
                 .map(line -> line.contains("10.0.0.2:")
                         ? line + "\n" + line.replace("10.0.0.2", "10.0.0.3").replace("db2", "db3")
                         : line)
                 .collect(Collectors.joining("\n", "", "\n"))
                 .replaceAll("10\\.0\\.0\\.(\\d)|10\\.0\\.(\\d)\\.5", "10.77.$1$2.2")
-                .replace("127.0.0.1:3306", PROXY_FOR_WRITES)
-                .replace("127.0.0.1:3307", PROXY_FOR_READS)
                 .replace("/etc/haproxy/heliograph-ca.pem", cli.resolve("ca.pem").toString());
-        parts.add(HaProxy.start(
+        return HaProxy.start(
                 centre.inside(),
                 configuration,
                 Map.of(
                         "HELIOGRAPH_TOKEN",
-                        Files.readString(cli.resolve("read.token")).strip())));
+                        Files.readString(cli.resolve("read.token")).strip()));
     }
 }

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class TrafficRun {
 
     private static final int CENTRES = 3;
+    private static final int QUORUM_PROXY_PORT = 3308;
     private static final Duration SOON = Duration.ofSeconds(130);
 
     private TrafficRun() {}
@@ -29,7 +30,7 @@ public final class TrafficRun {
      * Exit codes: 0 if no row was written to a wrong server, no wrong master was published, and everything recovered;
      * if Heliograph reparents, the rules of {@link Safety} must hold, too. With {@code --endurance} or
      * {@code --upgrade-to}, see {@link Endurance#run}; with {@code --pools}, {@link Pools#run}; with
-     * {@code --production}, {@link Production#run}.
+     * {@code --production}, {@link Production#run}; with {@code --partition}, {@link Partition#run}.
      *
      * @param arguments pairs of option and value, which {@code traffic.sh} has checked
      */
@@ -44,7 +45,9 @@ public final class TrafficRun {
                 options.get("--server"),
                 isSemiSync,
                 isReparenting,
-                options.containsKey("--endurance") || options.containsKey("--upgrade-to"),
+                options.containsKey("--endurance")
+                        || options.containsKey("--upgrade-to")
+                        || options.containsKey("--partition"),
                 options.containsKey("--production"));
         List<AutoCloseable> parts = new ArrayList<>();
         int status = 1;
@@ -85,7 +88,14 @@ public final class TrafficRun {
         HeliographPractice heliograph = new HeliographPractice(centres, false, true, true, false, hooks, Map.of());
         parts.add(heliograph);
         parts.add(() -> saveLogs(options, heliograph));
-        Endurance endurance = new Endurance(centres, new Links(CENTRES, true), heliograph, supervisor, hooks);
+        Links links = new Links(CENTRES, true);
+        Endurance endurance = new Endurance(centres, links, heliograph, supervisor, hooks);
+        if (options.containsKey("--partition")) {
+            String proxy = DataCentre.host(endurance.master().number()) + ":" + QUORUM_PROXY_PORT;
+            parts.add(Recipes.startProxyWithQuorumCheck(endurance.master(), heliograph.cliDirectory(), proxy));
+            return new Partition(Partition.Kind.parse(options.get("--partition")), endurance, heliograph, links, proxy)
+                    .run();
+        }
         if (options.containsKey("--upgrade-to")) {
             return endurance.run(
                     new RollingUpgrade(centres, heliograph, endurance, Path.of(options.get("--upgrade-to"))));

@@ -162,11 +162,11 @@ suggest() {
   [ "$master" = "${address[1]}" ] || name=db3
   cat <<TEXT
     heliograph history orders --timeline   # the timeline of the failover
-    demo start db2                        # the old master rejoins; with an unacknowledged last row, $fate
+    demo start db2                        # the old master rejoins; with an unreplicated last row, $fate
     heliograph acknowledge orders         # end the cooldown, which blocks the next automatic failover for an hour
     heliograph cluster show orders        # repeat until the failover readiness is "ready"
     demo freeze $name                       # the master hangs; this terminal shows when writes continue
-    demo thaw $name                         # it is fenced; with an unacknowledged last row, $fate
+    demo thaw $name                         # it is fenced; with an unreplicated last row, $fate
     demo kill dc3                         # a node crashes; demo start dc3 brings it back
     heliograph status                     # what is wrong, and what to do
     demo verify                           # count the missing rows again

@@ -116,15 +116,18 @@ final class Endurance {
      * acknowledged rows, and all checksums are equal.
      */
     boolean run(Steps steps) throws IOException, SQLException {
-        return complete(steps) && report();
+        boolean isComplete = complete(() -> {
+            awaitRedundancy();
+            steps.run();
+        });
+        return isComplete && report();
     }
 
     /** Runs the steps, and stops the applications. After a failure, prints the logs and returns false. */
     boolean complete(Steps steps) throws IOException {
         try {
-            awaitRedundancy();
             steps.run();
-            writers().forEach(Application::close);
+            stopApplications();
             awaitReplicas();
         } catch (ConditionTimeoutException | IllegalStateException | SQLException e) {
             System.out.println(heliograph.describe());
@@ -276,7 +279,11 @@ final class Endurance {
                 });
     }
 
-    List<Application> writers() {
+    void stopApplications() {
+        writers().forEach(Application::close);
+    }
+
+    private List<Application> writers() {
         return Stream.concat(proxied.stream(), Stream.of(direct)).toList();
     }
 

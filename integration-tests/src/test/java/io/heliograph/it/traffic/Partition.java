@@ -104,7 +104,10 @@ final class Partition {
     }
 
     private void runSteps() throws IOException, SQLException {
+        // a commit that its client never cancels would hold back all later commits
+        endurance.stopApplications();
         endurance.awaitWrites(clients());
+        awaitRedundancy();
         cutMicros = Application.now();
         endurance.cutOffMaster();
         if (kind == Kind.SHUTDOWN) {
@@ -114,6 +117,7 @@ final class Partition {
         links.heal();
         // the clients keep writing, because the fence must not release their commits either
         endurance.await("the finding", () -> !finding().isEmpty());
+        endurance.awaitWrites(proxied);
         clients().forEach(Application::close);
         if (!finding().equals(kind.finding)) {
             throw new IllegalStateException("the finding is " + finding() + " instead of " + kind.finding);
@@ -121,7 +125,11 @@ final class Partition {
         if (kind == Kind.QUERY_TIMEOUT) {
             respondToAlarm();
         }
-        endurance.awaitRedundancy();
+        awaitRedundancy();
+    }
+
+    private void awaitRedundancy() {
+        endurance.await("full redundancy", () -> heliograph.isFullyRedundant(endurance.master()));
     }
 
     /** MySQL releases its commits only if it counts no replica. The supervisor starts the server again. */
@@ -172,7 +180,7 @@ final class Partition {
 
     /** Empty until the leader has compared the old master with the new master. */
     private String finding() {
-        return heliograph.history(endurance.master()).at("/0/loss/finding").asText("");
+        return heliograph.history(endurance.master()).at("/0/measuredLoss/finding").asText("");
     }
 
     private boolean hasAlarm() {
@@ -198,7 +206,6 @@ final class Partition {
                 latest(missing).compareTo(QUORUM_CHECK_BOUND) <= 0,
                 "the quorum check has not ended the loss within " + QUORUM_CHECK_BOUND.toSeconds() + " s");
         missing.addAll(findMissing("without a proxy", direct, kept));
-        missing.addAll(findMissing("of the endurance run", endurance.writers(), kept));
 
         // the old master has been rebuilt, so only the files can have the missing rows
         Set<Long> saved = savedRows();

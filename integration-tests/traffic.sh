@@ -48,7 +48,7 @@
 # "rounds=… acknowledged=… lost=0 split-brain=0 checksums=equal rebuilds=… saved-files=…". The exit code is 0 if it has these three
 # values, every round healed, and no node stopped. MariaDB needs mariadb-backup, which install-servers.sh installs.
 #
-# --partition cuts off the master's data centre in the same cluster, together with 16 clients that use MySQL Connector/J. The last line
+# --partition cuts off the master's data centre in the same cluster, together with clients that use MySQL Connector/J. The last line
 # reads "finding=… missing=… saved=… unsaved=0 problems=0". The exit code is 0 if the cluster healed, every missing row was saved, and
 # the outcome is as below. MySQL also needs "install-servers.sh mysqlbinlog".
 #

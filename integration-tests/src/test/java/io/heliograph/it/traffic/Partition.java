@@ -2,6 +2,7 @@ package io.heliograph.it.traffic;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.it.servers.Commands;
+import io.heliograph.it.servers.HaProxy;
 import io.heliograph.it.traffic.Application.Acknowledged;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -17,13 +18,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Cuts the master's data centre off together with its clients, in the cluster of {@link Endurance}. The isolated master
  * may then release commits, which means that it reports success without an ACK. The run compares what the clients were
  * told with Heliograph's finding about the old master's extra transactions.
  */
-final class Partition {
+final class Partition implements AutoCloseable {
 
     /** What happens to the commits that wait on the isolated master. */
     enum Kind {
@@ -50,8 +52,9 @@ final class Partition {
     }
 
     private static final int CLIENTS_PER_ROUTE = 8;
+    private static final int PROXY_PORT = 3308;
 
-    /** How long after the cut a client behind HAProxy's quorum check can still lose rows; see docs/risks.md. */
+    /** The documented ten seconds until HAProxy's quorum check disconnects the clients, with a margin. */
     private static final Duration QUORUM_CHECK_BOUND = Duration.ofSeconds(15);
 
     /** Long enough to show a loss beyond {@link #QUORUM_CHECK_BOUND}. */
@@ -71,21 +74,22 @@ final class Partition {
     private final List<Application> direct;
     private final List<Application> proxied;
     private final List<String> problems = new ArrayList<>();
+    private final @Nullable HaProxy proxy;
     private long cutMicros;
 
-    /**
-     * Starts the clients.
-     *
-     * @param proxy address of an HAProxy with the quorum check, in the master's data centre
-     */
-    Partition(Kind kind, Endurance endurance, HeliographPractice heliograph, Links links, String proxy) {
+    /** Starts the clients. A query timeout can cause a growing loss, so that run also measures the quorum check. */
+    Partition(Kind kind, Endurance endurance, HeliographPractice heliograph, Links links) throws IOException {
         this.kind = kind;
         this.endurance = endurance;
         this.heliograph = heliograph;
         this.links = links;
         old = endurance.master();
         direct = startClients(100, old.database().address());
-        proxied = startClients(200, proxy);
+        String address = DataCentre.host(old.number()) + ":" + PROXY_PORT;
+        proxy = kind == Kind.QUERY_TIMEOUT
+                ? Recipes.startProxyWithQuorumCheck(old, heliograph.cliDirectory(), address)
+                : null;
+        proxied = proxy == null ? List.of() : startClients(200, address);
     }
 
     private List<Application> startClients(int firstId, String address) {
@@ -117,7 +121,7 @@ final class Partition {
         links.heal();
         // the clients keep writing, because the fence must not release their commits either
         endurance.await("the finding", () -> !finding().isEmpty());
-        endurance.awaitWrites(proxied);
+        endurance.await("the fence", this::isOldMasterReadOnly);
         clients().forEach(Application::close);
         if (!finding().equals(kind.finding)) {
             throw new IllegalStateException("the finding is " + finding() + " instead of " + kind.finding);
@@ -141,7 +145,7 @@ final class Partition {
                 .equals("0"));
         setTcpRetries(15);
         old.run("shutdown");
-        endurance.await("the restart of the old master", this::hasRestarted);
+        endurance.await("the restart of the old master", this::isOldMasterReadOnly);
     }
 
     private void setTcpRetries(int count) {
@@ -150,7 +154,7 @@ final class Partition {
         Commands.run(command);
     }
 
-    private boolean hasRestarted() {
+    private boolean isOldMasterReadOnly() {
         try {
             return old.query("select @@global.read_only as value", "value").equals("1");
         } catch (SQLException e) {
@@ -180,7 +184,10 @@ final class Partition {
 
     /** Empty until the leader has compared the old master with the new master. */
     private String finding() {
-        return heliograph.history(endurance.master()).at("/0/measuredLoss/finding").asText("");
+        return heliograph
+                .history(endurance.master())
+                .at("/0/measuredLoss/finding")
+                .asText("");
     }
 
     private boolean hasAlarm() {
@@ -201,10 +208,13 @@ final class Partition {
         Set<Long> kept = endurance.master().rows().stream()
                 .map(row -> Evidence.key(row.centre(), row.number()))
                 .collect(Collectors.toSet());
-        List<Missing> missing = new ArrayList<>(findMissing("behind the quorum check", proxied, kept));
-        require(
-                latest(missing).compareTo(QUORUM_CHECK_BOUND) <= 0,
-                "the quorum check has not ended the loss within " + QUORUM_CHECK_BOUND.toSeconds() + " s");
+        List<Missing> missing = new ArrayList<>();
+        if (proxy != null) {
+            missing.addAll(findMissing("behind the quorum check", proxied, kept));
+            require(
+                    latest(missing).compareTo(QUORUM_CHECK_BOUND) <= 0,
+                    "the quorum check has not ended the loss within " + QUORUM_CHECK_BOUND.toSeconds() + " s");
+        }
         missing.addAll(findMissing("without a proxy", direct, kept));
 
         // the old master has been rebuilt, so only the files can have the missing rows
@@ -269,6 +279,13 @@ final class Partition {
     private void require(boolean condition, String problem) {
         if (!condition) {
             problems.add(problem);
+        }
+    }
+
+    @Override
+    public void close() {
+        if (proxy != null) {
+            proxy.close();
         }
     }
 }

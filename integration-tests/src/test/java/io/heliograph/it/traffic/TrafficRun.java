@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 public final class TrafficRun {
 
     private static final int CENTRES = 3;
-    private static final int QUORUM_PROXY_PORT = 3308;
     private static final Duration SOON = Duration.ofSeconds(130);
 
     private TrafficRun() {}
@@ -91,10 +90,10 @@ public final class TrafficRun {
         Links links = new Links(CENTRES, true);
         Endurance endurance = new Endurance(centres, links, heliograph, supervisor, hooks);
         if (options.containsKey("--partition")) {
-            String proxy = DataCentre.host(endurance.master().number()) + ":" + QUORUM_PROXY_PORT;
-            parts.add(Recipes.startProxyWithQuorumCheck(endurance.master(), heliograph.cliDirectory(), proxy));
-            return new Partition(Partition.Kind.parse(options.get("--partition")), endurance, heliograph, links, proxy)
-                    .run();
+            Partition partition =
+                    new Partition(Partition.Kind.parse(options.get("--partition")), endurance, heliograph, links);
+            parts.add(partition);
+            return partition.run();
         }
         if (options.containsKey("--upgrade-to")) {
             return endurance.run(

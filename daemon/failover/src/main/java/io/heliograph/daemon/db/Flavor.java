@@ -133,8 +133,8 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     public abstract boolean keepsKilledCommits();
 
     /**
-     * Whether an account statement, such as {@code CREATE USER}, blocks all logins while it waits for its semi-sync ACK.
-     * That includes the login of the replica which would send the ACK. Measured on MySQL 8.4.
+     * Whether an account statement, such as {@code CREATE USER}, blocks all logins while it waits for its semi-sync
+     * ACK. That includes the login of the replica which would send the ACK. Measured on MySQL 8.4.
      */
     public abstract boolean blocksLoginsUntilAck();
 

@@ -571,7 +571,8 @@ public record ServerStatus(
 
     /**
      * The number of commits that have stopped waiting for their semi-sync ACK without getting it; -1 if unknown. A
-     * restart or {@code FLUSH STATUS} resets it (MariaDB manual, "Semisynchronous Replication Plugin Status Variables").
+     * restart or {@code FLUSH STATUS} resets it (MariaDB manual, "Semisynchronous Replication Plugin Status
+     * Variables").
      */
     public long commitsWithoutAck() {
         return semiSyncCount("no_tx");

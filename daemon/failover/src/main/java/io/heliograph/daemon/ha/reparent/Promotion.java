@@ -117,8 +117,8 @@ final class Promotion {
     }
 
     /**
-     * One account statement hangs a MySQL master that has no semi-sync replica yet. So that master becomes writable only
-     * once its replicas have connected, or semi-sync is off.
+     * One account statement hangs a MySQL master that has no semi-sync replica yet. So that master becomes writable
+     * only once its replicas have connected, or semi-sync is off.
      */
     private List<Action> promoteMaster() {
         SemiSync semiSync = semiSync();
@@ -144,8 +144,8 @@ final class Promotion {
     }
 
     /**
-     * The operation itself waits, which saves a round when the replicas come. Meanwhile, the master misses the rounds, so
-     * no further replica is repointed.
+     * The operation itself waits, which saves a round when the replicas come. Meanwhile, the master misses the rounds,
+     * so no further replica is repointed.
      *
      * @param repointing this round's operations on the replicas
      * @return zero when the time is up

@@ -1,8 +1,8 @@
 package io.heliograph.daemon.ha.roles;
 
 import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.command.ServerState;
+import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Now;

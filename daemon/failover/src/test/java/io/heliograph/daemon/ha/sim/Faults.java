@@ -331,8 +331,8 @@ final class Faults {
     }
 
     /**
-     * The master is cut off with its application, and releases the commits that wait. On MariaDB, the application cancels
-     * them. On MySQL, the operator shuts the master down.
+     * The master is cut off with its application, and releases the commits that wait. On MariaDB, the application
+     * cancels them. On MySQL, the operator shuts the master down.
      */
     private Runnable releaseCommits() {
         SimServer master = sim.master();

@@ -460,7 +460,9 @@ final class Liveness {
                 && blocked.blockers().stream().allMatch(each -> each.kind() == Blocker.Kind.COOLDOWN);
     }
 
-    /** Returns whether it has had errant transactions. Its verdict stays if a crash discards them with its relay log. */
+    /**
+     * Returns whether it has had errant transactions. Its verdict stays if a crash discards them with its relay log.
+     */
     private boolean noteDivergence(SimServer server) {
         if (server.hasMoreThan(sim.master())) {
             diverged.add(server);

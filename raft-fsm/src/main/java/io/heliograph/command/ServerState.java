@@ -123,11 +123,14 @@ public record ServerState(
         NoLossProof UNPROVEN = new Unproven();
 
         /** What the evidence shows so far. */
-        default LossFinding finding() {
-            return LossFinding.UNKNOWN;
-        }
+        LossFinding finding();
 
-        record Unproven() implements NoLossProof {}
+        record Unproven() implements NoLossProof {
+            @Override
+            public LossFinding finding() {
+                return LossFinding.UNKNOWN;
+            }
+        }
 
         /**
          * A lossless failover has replaced the server, and no leader has seen it read-only.
@@ -135,7 +138,12 @@ public record ServerState(
          * @param mayHaveKilledClients whether a fence may have begun, which raises the count of commits without an ACK
          * @param baseline that count while the new master still had all of this server's transactions; null if unknown
          */
-        record UntilFenced(boolean mayHaveKilledClients, @Nullable Long baseline) implements NoLossProof {}
+        record UntilFenced(boolean mayHaveKilledClients, @Nullable Long baseline) implements NoLossProof {
+            @Override
+            public LossFinding finding() {
+                return LossFinding.UNKNOWN;
+            }
+        }
 
         /**
          * The server is read-only, and nothing shows that it has released a commit.

@@ -15,9 +15,7 @@ public sealed interface Verdict {
     boolean hasUnknownData();
 
     /** Turns {@link Cause#ACCEPTED_TRANSACTIONS} back into errant transactions. */
-    default Verdict withoutRepair() {
-        return this;
-    }
+    Verdict withoutRepair();
 
     /** No comparison has found a difference. The published master is always consistent. */
     record Consistent() implements Verdict {
@@ -31,6 +29,11 @@ public sealed interface Verdict {
         public boolean hasUnknownData() {
             return false;
         }
+
+        @Override
+        public Verdict withoutRepair() {
+            return this;
+        }
     }
 
     /**
@@ -42,6 +45,11 @@ public sealed interface Verdict {
         @Override
         public boolean hasUnknownData() {
             return false;
+        }
+
+        @Override
+        public Verdict withoutRepair() {
+            return this;
         }
     }
 

@@ -138,7 +138,7 @@ final class Partition implements AutoCloseable {
 
     /** MySQL releases its commits only if it counts no replica. The supervisor starts the server again. */
     private void shutDownOldMaster() throws SQLException {
-        // by default, TCP gives up on the replicas after about 15 minutes
+        // by default, the connections to the replicas time out after about 15 minutes
         setTcpRetries(4);
         endurance.await("the old master to count no replica", () -> old.query(
                         "show global status like 'Rpl_semi_sync_%_clients'", "Value")

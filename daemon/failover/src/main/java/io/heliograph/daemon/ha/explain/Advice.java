@@ -133,7 +133,8 @@ public final class Advice {
     }
 
     public static Remedy makeReadOnly(HostPort server) {
-        return Remedy.of("Make " + server + " read-only. Stop it if that hangs.", Commands.makeReadOnly(server));
+        return Remedy.of(
+                "Make " + server + " read-only. If that hangs, end it with kill -9.", Commands.makeReadOnly(server));
     }
 
     public static Remedy endPause(String alias) {

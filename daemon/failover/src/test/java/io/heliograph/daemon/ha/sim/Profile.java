@@ -13,7 +13,11 @@ import java.util.Set;
 enum Profile {
     /** {@link OrdinaryFailures} draws the faults. */
     ORDINARY(RareStates.MASTER_RESTARTED, Kind.KILL_SERVER),
-    MIXED(RareStates.MASTER_RESTARTED, Kind.KILL_SERVER, Kind.values()),
+    /** {@link RandomHistory} adds {@link Kind#RELEASE_COMMITS} to every eighth of these histories. */
+    MIXED(
+            RareStates.MASTER_RESTARTED,
+            Kind.KILL_SERVER,
+            EnumSet.complementOf(EnumSet.of(Kind.RELEASE_COMMITS)).toArray(Kind[]::new)),
     CRASHES(
             RareStates.MASTER_RESTARTED,
             Kind.CRASH_ALL_SERVERS,

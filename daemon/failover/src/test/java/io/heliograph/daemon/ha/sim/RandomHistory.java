@@ -161,6 +161,8 @@ final class RandomHistory {
         faults.backUp();
         if (sim.seed % 8 == 5 && !profile.isFocused()) {
             faults.duplicateId();
+        } else if (sim.seed % 8 == 6 && !profile.isFocused()) {
+            faults.injectAnywhere(Faults.Kind.RELEASE_COMMITS);
         }
         injectFaults();
         faults.endPassing();

@@ -8,6 +8,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.plan.Loss;
@@ -258,6 +259,60 @@ class PlanScenarioTest extends Scenario {
 
         assertThat(Replicas.hasChangedIdentity(cluster, last.address(), Map.of(last.address(), restarted)))
                 .isEqualTo(isOther);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"restart", "recorded restart", "new relay log"})
+    void when_a_replica_may_have_discarded_writes_then_no_other_one_is_promoted(String cause) {
+        leaveLastWritesOn(last);
+        if (cause.equals("new relay log")) {
+            last.changeSourceOption();
+        } else {
+            last.restart(true);
+        }
+        if (cause.equals("recorded restart")) {
+            sim.expect("db4 is unverified", 5_000, () -> stateOf(last).isUnverified());
+        }
+
+        db2.kill();
+
+        assertThat(automaticPlan().blockers()).extracting(Blocker::kind).contains(Blocker.Kind.RESTARTED);
+    }
+
+    @Test
+    void when_the_replica_with_the_last_writes_responds_late_then_a_forced_failover_still_reports_them() {
+        leaveLastWritesOn(last);
+        db2.kill();
+        heliograph("failover orders --force --candidate db3:3306");
+
+        last.freeze();
+
+        sim.expectAlways("the failover waits", 1_800, () -> sim.master() == db2);
+        last.thaw();
+        sim.expect("a new master", 10_000, () -> sim.master() != db2);
+        assertThat(steps(Step.Type.DATA_LOSS))
+                .contains("at least " + last.missingOn(sim.master()).size() + " ");
+    }
+
+    @Test
+    void when_a_master_without_automatic_failover_returns_behind_a_replica_then_it_is_not_promoted() {
+        start(Setup.semiSync(MYSQL, 3).manual());
+
+        db1.truncate(3);
+        db1.restart(true);
+
+        assertThat(FailoverPlan.blockerOfPromoting(sim.cluster(), sim.operator.read()))
+                .isPresent();
+    }
+
+    @Test
+    void when_a_clone_is_replacing_the_data_of_a_server_then_no_rule_relies_on_its_responses() {
+        start(Setup.semiSync(MYSQL, 3).rebuild());
+        heliograph("rebuild orders db3:3306");
+
+        sim.expect("the erasure", 15_000, () -> sim.erasures.count() == 1);
+
+        assertThat(sim.operator.read().get(last.address()).state()).isEqualTo(ProbeResult.State.OUT_OF_SERVICE);
     }
 
     // ---- advice to choose a master by hand

@@ -86,11 +86,13 @@ final class UnsafeCommand {
             if (dryRun) {
                 JsonNode preview = preview();
                 String errant = preview.path("errantTransactions").asText();
-                boolean isPossible = !preview.hasNonNull("obstacle");
+                boolean isPossible = !preview.hasNonNull("blocker");
                 print(preview, () -> {
                     printPreview(preview);
                     if (isPossible && errant.matches("[\\w:,-]+")) {
-                        printLine("to accept exactly these, run: heliograph unsafe accept-data " + alias + " " + server
+                        String which =
+                                preview.path("omissions").isEmpty() ? "exactly these" : "these and the unlisted ones";
+                        printLine("to accept " + which + ", run: heliograph unsafe accept-data " + alias + " " + server
                                 + " --expect " + errant);
                     }
                 });
@@ -136,8 +138,8 @@ final class UnsafeCommand {
             }
             ApiClient.strings(preview.path("omissions"))
                     .forEach(cause -> printLine("this list is incomplete: " + cause));
-            if (preview.hasNonNull("obstacle")) {
-                printLine("they cannot be repaired: " + preview.path("obstacle").asText());
+            if (preview.hasNonNull("blocker")) {
+                printLine("they cannot be repaired: " + preview.path("blocker").asText());
             }
         }
 

@@ -330,7 +330,7 @@ class ClusterCommandsTest {
         server.respond(
                 200,
                 """
-                {"errantTransactions":"0-2-58","obstacle":null,"omissions":["purged"],
+                {"errantTransactions":"0-2-58","blocker":null,"omissions":["purged"],
                  "transactions":[{"gtid":"0-2-58","statements":["DELETE"],"tables":["shop.t"]}]}""");
 
         assertThat(Run.typing("y\n", true, "unsafe", "accept-data", "a", "b:1", "-e", server.url())

@@ -46,7 +46,7 @@ public record UnsafeApi(
     record Accept(HostPort server, @Nullable String expectedErrant, boolean dryRun) {}
 
     @ResponseSchema("ErrantPreview")
-    record Preview(String errantTransactions, @Nullable String obstacle, @JsonUnwrapped ErrantPreview found) {}
+    record Preview(String errantTransactions, @Nullable String blocker, @JsonUnwrapped ErrantPreview found) {}
 
     @RequestSchema("declareStopped")
     record Target(HostPort server) {}
@@ -74,27 +74,29 @@ public record UnsafeApi(
                 .checkRepair(check.cluster(), server, isDryRun)
                 .filter(each -> each.view().isReachable(server))
                 .orElse(null);
-        String errant = plan == null ? "" : plan.repair().name();
+        String errant = plan == null ? "" : plan.repair().expectation();
         if (isDryRun) {
             return CompletableFuture.completedFuture(ApiResponse.ok(
                     plan == null
                             ? new Preview(
                                     "",
-                                    null,
+                                    "it does not respond, or this node has no admin login",
                                     new ErrantPreview(
                                             List.of(),
                                             List.of("this node cannot compare " + server + " with the master")))
-                            : new Preview(errant, plan.obstacle(), plan.preview())));
+                            : new Preview(errant, plan.blocker(), plan.preview())));
         } else if (body.expectedErrant() != null && !body.expectedErrant().equals(errant)) {
             return CompletableFuture.completedFuture(changed(server));
         } else if (plan == null || !plan.repair().isNeeded()) {
             return commitIf(check.hasDataToAccept(), request, new Command.Acknowledge(alias, server));
-        } else if (plan.obstacle() != null) {
+        } else if (plan.blocker() != null && check.cluster().roles().of(server).awaitsRepair()) {
+            throw HttpProblem.conflict("the repair of " + server + " cannot continue: " + plan.blocker());
+        } else if (plan.blocker() != null) {
             return commitIf(
                     check.hasDataToAccept(),
                     request,
                     new Command.Acknowledge(alias, server),
-                    "the errant transactions are not repaired: " + plan.obstacle());
+                    "the errant transactions are not repaired: " + plan.blocker());
         }
         return writes.write(request, () -> beginRepair(alias, server, plan))
                 .thenCompose(response -> response.status() >= 300
@@ -106,7 +108,7 @@ public record UnsafeApi(
         for (int i = 0; i < MAX_ATTEMPTS; i++) {
             RegisteredCluster cluster = node.cluster(alias);
             ErrantRepair repair = new ErrantRepair(cluster, plan.view(), server);
-            if (repair.obstacle().isPresent()
+            if (repair.blocker().isPresent()
                     || !repair.gtids().equals(plan.repair().gtids())) {
                 break;
             }

@@ -1426,7 +1426,7 @@ components:
       type: object
       properties:
         errantTransactions: { description: "A GTID set; on MariaDB, the last GTID of each origin. Empty if none is known.", type: string }
-        obstacle: { description: "Why they cannot be repaired; null if they can, or need no repair.", type: [string, "null"] }
+        blocker: { description: "Why they cannot be repaired; null if they can, or need no repair.", type: [string, "null"] }
         transactions:
           description: At most 100, oldest first.
           type: array
@@ -1439,7 +1439,7 @@ components:
             required: [gtid, statements, tables]
             additionalProperties: false
         omissions: { description: "Why something is not listed; empty if the list is complete.", type: array, items: { type: string } }
-      required: [errantTransactions, obstacle, transactions, omissions]
+      required: [errantTransactions, blocker, transactions, omissions]
       additionalProperties: false
     AbortedRebuild:
       type: object

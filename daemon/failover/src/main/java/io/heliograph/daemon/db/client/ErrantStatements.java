@@ -44,6 +44,9 @@ final class ErrantStatements {
     private static final Pattern WORDS =
             Pattern.compile("(?:(?!(?i:true|false|null)\\b)[\\p{L}_][\\p{L}\\d_$]*+|`[\\p{L}\\d_$ -]++`|[\\s.,*])*+");
 
+    private static final Pattern CUT_BEFORE_TABLE =
+            Pattern.compile("(?i)(^|; |\\b(table|into|from|update|set statement \\w+) )…$");
+
     private static final Map<String, String> ROW_EVENTS =
             Map.of("Write", "INSERT …", "Update", "UPDATE …", "Delete", "DELETE …");
 
@@ -170,7 +173,11 @@ final class ErrantStatements {
             add(open.tables(), table.matches() ? ServerText.name(table.group(1)) : "?");
         } else if (type.startsWith("Query") || type.equals("Execute_load_query")) {
             if (!info.equals("BEGIN") && !info.equals("COMMIT")) {
-                add(open.statements(), withoutValues(info));
+                String shown = withoutValues(info);
+                add(open.statements(), shown);
+                if (mayHideTables(shown)) {
+                    omissions.add("a statement is cut before it has named all its tables");
+                }
             }
         } else {
             ROW_EVENTS.forEach((prefix, statement) -> {
@@ -210,6 +217,12 @@ final class ErrantStatements {
         } else {
             omissions.add("a transaction has more than " + MAX_ITEMS + " different statements or tables");
         }
+    }
+
+    /** Whether a result of {@link #withoutValues} has ended at the limit of its length, or before any table. */
+    static boolean mayHideTables(String shown) {
+        return shown.length() >= MAX_STATEMENT_LENGTH
+                || CUT_BEFORE_TABLE.matcher(shown).find();
     }
 
     /** The beginning of a statement, up to the first thing that could be a value. */

@@ -32,7 +32,7 @@ import java.util.Optional;
  */
 public final class ErrantRepair {
 
-    /** A replica must not be able to make its master commit without an end. */
+    /** Limits the empty transactions that a hostile replica can make its master commit. */
     private static final int MAX_COMMITS = 10_000;
 
     private static final int COMMITS_PER_ROUND = 10;
@@ -64,17 +64,17 @@ public final class ErrantRepair {
     }
 
     /** Identifies the {@link #gtids} between a dry run and the command; on MariaDB, by the last GTID of each origin. */
-    public String name() {
+    public String expectation() {
         return isMySql() ? gtids().toString() : String.join(",", gtids().singleGtids(flavor(), MAX_COMMITS));
     }
 
-    /** Whether a new verdict alone would not last, or a repair has begun. */
+    /** Whether a repair has begun, or the next comparison would find the errant transactions again. */
     public boolean isNeeded() {
         return !difference.errant().isEmpty() || recorded.awaitsRepair();
     }
 
     /** Why the leader cannot repair the server now, as a clause about it; empty if it can. */
-    public Optional<String> obstacle() {
+    public Optional<String> blocker() {
         if (recorded.isReplaced()) {
             return Optional.of(UnsafeText.IS_REPLACED);
         } else if (!canCompare()
@@ -108,7 +108,7 @@ public final class ErrantRepair {
                         .allMatch(other -> gtids().of(divergence.idOf(other)).isEmpty());
     }
 
-    /** The state whose commit begins a repair that has no {@link #obstacle}. */
+    /** The state whose commit begins a repair that has no {@link #blocker}. */
     public RoleState begun() {
         GtidSet accepted = gtids();
         RoleState next = cluster.roles();
@@ -145,7 +145,7 @@ public final class ErrantRepair {
         GtidSet due = isMySql()
                 ? uncovered()
                 : uncovered().outsideDomainsOf(master.position().subtract(replica.executed()));
-        return due.isEmpty() || obstacle().isPresent()
+        return due.isEmpty() || blocker().isPresent()
                 ? List.of()
                 : Action.run(
                         cluster.master().address(),
@@ -154,7 +154,7 @@ public final class ErrantRepair {
 
     /** As {@link #onMaster}, for the replica. */
     List<Action> onReplica() {
-        return isOutOfOrder() && obstacle().isEmpty()
+        return isOutOfOrder() && blocker().isEmpty()
                 ? Action.run(server, new Operation.StartApplierPast(uncovered().singleGtids(flavor(), MAX_COMMITS)))
                 : List.of();
     }
@@ -171,7 +171,7 @@ public final class ErrantRepair {
         return flavor().hasUniqueId();
     }
 
-    /** By an id, because the probes of other nodes have no version. The replica decides only without a master. */
+    /** Derived from a server id, because the probes of other nodes have no version. */
     private Flavor flavor() {
         return Flavor.ofId(divergence.hasLiveMaster() ? master.id() : replica.id());
     }

@@ -251,9 +251,9 @@ public final class ReparentPlanner {
     /**
      * What {@code heliograph unsafe accept-data} has found on a server.
      *
-     * @param obstacle why a repair is impossible; null if it is possible, or not needed
+     * @param blocker why a repair is impossible; null if it is possible, or not needed
      */
-    public record RepairPlan(ClusterView view, ErrantRepair repair, @Nullable String obstacle, ErrantPreview preview) {}
+    public record RepairPlan(ClusterView view, ErrantRepair repair, @Nullable String blocker, ErrantPreview preview) {}
 
     /** As {@link #read}, for {@code heliograph unsafe accept-data}. Only a dry run reads the binary logs. */
     public Optional<RepairPlan> checkRepair(RegisteredCluster cluster, HostPort server, boolean isDryRun) {
@@ -261,9 +261,9 @@ public final class ReparentPlanner {
             ClusterView view = view(cluster, servers);
             ErrantRepair repair = new ErrantRepair(cluster, view, server);
             HostPort master = cluster.master().address();
-            String obstacle = !repair.isNeeded()
+            String blocker = !repair.isNeeded()
                     ? null
-                    : repair.obstacle()
+                    : repair.blocker()
                             .map(clause -> server + " " + clause)
                             .or(() -> ServerRequest.outcomeOf(
                                             () -> servers.get(master).missingToCover(repair.gtids()))
@@ -274,7 +274,7 @@ public final class ReparentPlanner {
             return new RepairPlan(
                     view,
                     repair,
-                    obstacle,
+                    blocker,
                     isDryRun && !repair.gtids().isEmpty()
                             ? servers.get(server).preview(repair.gtids())
                             : ErrantPreview.NONE);

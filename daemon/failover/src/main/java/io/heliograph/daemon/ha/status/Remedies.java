@@ -273,15 +273,15 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
             return found.withRemedy(Advice.stopChangedServer(server)); // it has the data of another cluster
         }
         ErrantRepair repair = new ErrantRepair(cluster, view, server);
-        if (repair.isNeeded() && repair.obstacle().isEmpty()) {
+        if (repair.isNeeded() && repair.blocker().isEmpty()) {
             return found.withRemedy(
                     stateOf(server).awaitsRepair()
                             ? Advice.AWAIT_REPAIR
                             : Advice.rebuild(alias(), server).or(Advice.repairErrant(alias(), server)));
         }
         Divergence.Difference difference = Divergence.of(cluster, view).differenceOf(server);
-        boolean isOnlyRecorded =
-                difference.errant().isEmpty() && difference.skipped().isEmpty();
+        boolean isOnlyRecorded = (stateOf(server).isReplaced() ? difference.extra() : difference.errant()).isEmpty()
+                && difference.skipped().isEmpty();
         return found.withRemedy(
                 Advice.rebuild(alias(), server).or(isOnlyRecorded ? Advice.acceptData(alias(), server) : Remedy.NONE));
     }

@@ -87,4 +87,16 @@ class ErrantStatementsTest {
             return new ErrantStatements(admin, GtidSet.parse("0-2:1-9"), limit).read();
         }
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "# why, true",
+        "set statement x=1 for delete from t, true",
+        "drop table \"t\", true",
+        "update t set a=1, false"
+    })
+    void when_a_statement_is_cut_before_its_table_then_that_is_an_omission(String sql, boolean isOmission) {
+        assertThat(ErrantStatements.mayHideTables(ErrantStatements.withoutValues(sql)))
+                .isEqualTo(isOmission);
+    }
 }

@@ -315,6 +315,22 @@ class PlanScenarioTest extends Scenario {
         assertThat(sim.operator.read().get(last.address()).state()).isEqualTo(ProbeResult.State.OUT_OF_SERVICE);
     }
 
+    @Test
+    void when_a_restarted_replica_has_reached_a_later_relay_log_then_its_new_process_still_shows_the_discard() {
+        start(Setup.semiSync(MARIADB, 3));
+        last.setApplierBlocked(true);
+        leaveLastWritesOn(last);
+        db1.kill();
+
+        last.restart(false);
+        for (int i = 0; i < 10; i++) {
+            last.rotateRelayLog();
+        }
+        last.replicate();
+
+        expectBlockerOn(last, automaticPlan());
+    }
+
     // ---- advice to choose a master by hand
 
     private boolean isLosslessAsMaster(SimServer server) {

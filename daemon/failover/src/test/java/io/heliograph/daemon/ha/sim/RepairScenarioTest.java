@@ -147,7 +147,7 @@ class RepairScenarioTest extends Scenario {
         db1.restart(true);
         diverge(db1, 1);
         assertThat(awaitText(Condition.ERRANT_TRANSACTIONS, 5_000)).doesNotContain("accept-data");
-        assertThat(new ErrantRepair(sim.cluster(), sim.operator.read(), db1.address()).obstacle())
+        assertThat(new ErrantRepair(sim.cluster(), sim.operator.read(), db1.address()).blocker())
                 .contains(UnsafeText.IS_REPLACED);
     }
 
@@ -171,7 +171,7 @@ class RepairScenarioTest extends Scenario {
                 .read()
                 .map((server, read) -> server.equals(db2.address()) ? read.withStatus(forged) : read);
         assertThat(new ErrantRepair(sim.cluster(), view, db2.address())
-                        .obstacle()
+                        .blocker()
                         .isEmpty())
                 .isEqualTo(isRepairable);
     }

@@ -412,7 +412,7 @@ final class SimOperator {
         if (sim.cluster().monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL
                 && !sim.servers.get(server).hasMoreThan(sim.master())) {
             ErrantRepair repair = new ErrantRepair(sim.cluster(), read(), server);
-            if (repair.isNeeded() && repair.obstacle().isEmpty()) {
+            if (repair.isNeeded() && repair.blocker().isEmpty()) {
                 return commit(
                         new Command.SetRoleState(ALIAS, sim.cluster().revision().value(), repair.begun()));
             }

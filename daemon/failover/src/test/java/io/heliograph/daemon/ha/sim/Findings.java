@@ -5,9 +5,7 @@ import io.heliograph.command.LossFinding;
 import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.fsm.RegisteredCluster;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -29,7 +27,6 @@ final class Findings {
 
     private final Simulation sim;
     private final List<Release> releases = new ArrayList<>();
-    private final Set<SimServer> acknowledgedAlone = new HashSet<>();
 
     Findings(Simulation sim) {
         this.sim = sim;
@@ -38,9 +35,6 @@ final class Findings {
     void onAck(SimServer server, SimServer.Transaction transaction) {
         if (server.hasReleased(transaction)) {
             releases.add(new Release(server, server.clientGeneration(), sim.now(), transaction));
-        }
-        if (server.hasReleased(transaction) || !server.waitsForAcks()) {
-            acknowledgedAlone.add(server);
         }
     }
 
@@ -67,7 +61,7 @@ final class Findings {
             if (proof instanceof NoLossProof.Refuted) {
                 sim.check(
                         earlier instanceof NoLossProof.Refuted
-                                || acknowledgedAlone.contains(server)
+                                || server.hasAcknowledgedAlone
                                 || sim.operator.mustTidy
                                 || !server.status()
                                         .runId()

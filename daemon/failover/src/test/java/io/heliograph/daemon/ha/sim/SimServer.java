@@ -208,6 +208,8 @@ public final class SimServer {
     private long receivedAcks;
     private long commitsWithAck;
     private long commitsWithoutAck;
+    /** Whether it has ever told a client of a commit that had too few ACKs. */
+    boolean hasAcknowledgedAlone;
     /** The ids of the transactions that it has reported as successful, although they still waited for an ACK. */
     private final BitSet released = new BitSet();
 
@@ -458,6 +460,7 @@ public final class SimServer {
     private void complete(Commit commit) {
         committed[commit.transaction.origin()] = commit.transaction.number();
         if (commit.client != null) {
+            hasAcknowledgedAlone |= commit.acks.cardinality() < requiredAcks;
             commit.client.accept(commit.transaction);
         }
     }

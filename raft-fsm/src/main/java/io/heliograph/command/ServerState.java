@@ -325,7 +325,7 @@ public record ServerState(
                 || startsReceiver()
                 || startsApplier()
                 || hasAbandonedClone()
-                || isReplacedLosslessly()
+                || hasUnrefutedNoLossProof()
                 || (data.rebuild != null && data.rebuild.isRunning());
     }
 
@@ -376,7 +376,7 @@ public record ServerState(
     }
 
     /** Whether a lossless failover has replaced it, and no evidence contradicts that; see {@link NoLossProof}. */
-    public boolean isReplacedLosslessly() {
+    public boolean hasUnrefutedNoLossProof() {
         return data.noLossProof instanceof NoLossProof.UntilFenced || data.noLossProof instanceof NoLossProof.Fenced;
     }
 

@@ -66,6 +66,8 @@ abstract class OperationContract extends ServerContract {
 
         assertThat(servers.read(1).isWritable()).isFalse();
         assertThat(servers.read(1).commitsWithoutAck()).isGreaterThan(withoutAck);
+        assertThat(servers.read(1).isSemiSyncMaster())
+                .isEqualTo(!servers.read(1).flavor().keepsKilledCommits());
         awaitResult(waiting, false);
         servers.eventually(
                 () -> assertThat(executed(1).subtract(executed(2)).size()).isOne());
@@ -343,5 +345,17 @@ abstract class OperationContract extends ServerContract {
         assertThat(servers.enabledEvents(2)).containsExactly(purge);
         assertThat(servers.disabledEvents(2)).containsExactly(off);
         succeed(2, new Operation.EnableEvents(null));
+    }
+
+    @Test
+    void when_semi_sync_is_off_for_a_moment_then_the_count_of_commits_without_an_ack_grows() {
+        enableSemiSync();
+        long before = servers.read(1).commitsWithoutAck();
+
+        succeed(1, new Operation.SetSemiSync(false));
+        commit(1);
+        succeed(1, new Operation.SetSemiSync(true));
+
+        assertThat(servers.read(1).commitsWithoutAck()).isGreaterThan(before);
     }
 }

@@ -122,7 +122,7 @@ public sealed interface Operation<T> {
      *
      * @param gtids from {@link GtidSet#singleGtids}
      */
-    record CoverGtids(List<String> gtids) implements Operation<Boolean> {}
+    record InjectEmptyTransactions(List<String> gtids) implements Operation<Boolean> {}
 
     /**
      * Starts a MariaDB applier that {@code gtid_strict_mode} has stopped. That mode is off until these GTIDs have left

@@ -121,6 +121,7 @@ public record ServerStatus(
             "wait_point",
             "wait_sessions",
             "no_tx",
+            "no_times",
             "yes_tx");
 
     private static final Map<String, List<String>> REPLICA_VARIABLES =
@@ -572,10 +573,12 @@ public record ServerStatus(
     /**
      * The number of commits that have stopped waiting for their semi-sync ACK without getting it; -1 if unknown. A
      * restart or {@code FLUSH STATUS} resets it (MariaDB manual, "Semisynchronous Replication Plugin Status
-     * Variables").
+     * Variables"). The server counts no commit while semi-sync is off, so each such period counts as one.
      */
     public long commitsWithoutAck() {
-        return semiSyncCount("no_tx");
+        long commits = semiSyncCount("no_tx");
+        long periods = semiSyncCount("no_times");
+        return commits < 0 || periods < 0 ? -1 : commits + periods;
     }
 
     /** Whether any commit has got its ACK since {@link #commitsWithoutAck} was last reset. */

@@ -38,6 +38,8 @@ public record UnsafeApi(
         LocalNode node, ClusterSetup setup, WriteService service, WriteHandler writes, ClusterJson json) {
 
     private static final Duration REPAIR_TIMEOUT = Duration.ofSeconds(15);
+    private static final String NOT_REPAIRED = "the errant transactions are not repaired: ";
+    private static final String NOT_READ = "it does not respond, or this node has no admin login";
 
     /** The leader can change the roles between this node's check and its commit. */
     private static final int MAX_ATTEMPTS = 5;
@@ -80,13 +82,15 @@ public record UnsafeApi(
                     plan == null
                             ? new Preview(
                                     "",
-                                    "it does not respond, or this node has no admin login",
+                                    NOT_READ,
                                     new ErrantPreview(
                                             List.of(),
                                             List.of("this node cannot compare " + server + " with the master")))
                             : new Preview(errant, plan.blocker(), plan.preview())));
         } else if (body.expectedErrant() != null && !body.expectedErrant().equals(errant)) {
             return CompletableFuture.completedFuture(changed(server));
+        } else if (plan == null && check.cluster().roles().of(server).isDiverged()) {
+            return commitIf(true, request, new Command.Acknowledge(alias, server), NOT_REPAIRED + NOT_READ);
         } else if (plan == null || !plan.repair().isNeeded()) {
             return commitIf(check.hasDataToAccept(), request, new Command.Acknowledge(alias, server));
         } else if (plan.blocker() != null && check.cluster().roles().of(server).awaitsRepair()) {
@@ -96,7 +100,7 @@ public record UnsafeApi(
                     check.hasDataToAccept(),
                     request,
                     new Command.Acknowledge(alias, server),
-                    "the errant transactions are not repaired: " + plan.blocker());
+                    NOT_REPAIRED + plan.blocker());
         }
         return writes.write(request, () -> beginRepair(alias, server, plan))
                 .thenCompose(response -> response.status() >= 300

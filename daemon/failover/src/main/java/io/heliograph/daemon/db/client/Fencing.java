@@ -46,6 +46,9 @@ final class Fencing {
      */
     private static final Duration RECONNECT_TIME = Duration.ofMillis(250);
 
+    /** MariaDB normally completes the commits of killed clients within this time. */
+    private static final Duration KILLED_COMMIT_TIME = Duration.ofSeconds(1);
+
     private static final Duration DISCONNECT_INTERVAL = Duration.ofMillis(50);
     private static final Duration DISCONNECT_TIME = Duration.ofMillis(800);
 
@@ -165,8 +168,11 @@ final class Fencing {
 
     /** Does not wait for the response, so that the query shares a round trip with the kills that follow it. */
     private void readCommitsWithoutAck(ServerSession via, CompletableFuture<Long> result) {
-        var unused = via.send("show global status like '" + admin.last().semiSyncVariable(true, "no_tx") + "'")
-                .thenApply(rows -> Long.parseLong(rows.get(0).getOrDefault("Value", "-1")))
+        var unused = via.send("show global status where variable_name in ('"
+                        + admin.last().semiSyncVariable(true, "no_tx") + "', '"
+                        + admin.last().semiSyncVariable(true, "no_times") + "')")
+                .thenApply(rows -> Long.parseLong(rows.get(0).getOrDefault("Value", ""))
+                        + Long.parseLong(rows.get(1).getOrDefault("Value", "")))
                 .exceptionally(failure -> -1L)
                 .thenAccept(result::complete);
     }
@@ -186,6 +192,10 @@ final class Fencing {
             }
             if (!settingReadOnly.isDone() && admin.last().isSemiSyncMaster()) {
                 killCommittingClients(other);
+                if (!admin.flavor().keepsKilledCommits()) {
+                    // semi-sync should stay on, because it also blocks the clients that read_only lets through
+                    ServerSession.completesWithin(settingReadOnly, KILLED_COMMIT_TIME);
+                }
                 // if the statement has ended, it may have failed, and the server may still be writable
                 if (!settingReadOnly.isDone()) {
                     admin.checkGuard();

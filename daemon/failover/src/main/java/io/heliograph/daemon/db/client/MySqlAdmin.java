@@ -145,7 +145,7 @@ public final class MySqlAdmin implements AutoCloseable {
             admin.set(admin.last().semiSyncVariable(true, "enabled"), semiSync.isEnabled() ? "1" : "0");
         } else if (next instanceof Operation.WriteMarker) {
             return admin.writeNoOp();
-        } else if (next instanceof Operation.CoverGtids cover) {
+        } else if (next instanceof Operation.InjectEmptyTransactions cover) {
             new GtidRepair(admin).cover(cover.gtids());
         } else if (next instanceof Operation.StartApplierPast past) {
             new GtidRepair(admin).startApplierPast(past.gtids());

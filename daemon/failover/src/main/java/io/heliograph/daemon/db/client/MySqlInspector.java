@@ -128,7 +128,9 @@ public final class MySqlInspector implements AutoCloseable {
         return new ErrantStatements(admin, errant, Duration.ofSeconds(15)).read();
     }
 
-    /** What this master's admin user lacks for {@code Operation.CoverGtids}, beyond its usual privileges. */
+    /**
+     * What this master's admin user lacks for {@code Operation.InjectEmptyTransactions}, beyond its usual privileges.
+     */
     public synchronized MissingPrivileges missingToCover(GtidSet errant) throws ServerError, IOException {
         return new GtidRepair(admin)
                 .missingPrivileges(errant.lastOfEachOrigin().singleGtids(admin.flavor(), Integer.MAX_VALUE));

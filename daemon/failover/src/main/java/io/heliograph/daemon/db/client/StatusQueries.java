@@ -65,7 +65,7 @@ final class StatusQueries {
                       'RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS', 'RPL_SEMI_SYNC_SLAVE_STATUS', 'BINLOG_BYTES_WRITTEN',
                       'THREADS_CONNECTED', 'RPL_STATUS', 'COM_CHANGE_MASTER', 'COM_STOP_SLAVE', 'COM_START_SLAVE',
                       'COM_START_ALL_SLAVES', 'RPL_SEMI_SYNC_MASTER_GET_ACK',
-                        'RPL_SEMI_SYNC_MASTER_NO_TX', 'RPL_SEMI_SYNC_MASTER_YES_TX'))) as settings */
+                        'RPL_SEMI_SYNC_MASTER_NO_TX', 'RPL_SEMI_SYNC_MASTER_NO_TIMES', 'RPL_SEMI_SYNC_MASTER_YES_TX'))) as settings */
             /*!80000 , @@global.server_uuid as uuid, @@global.gtid_executed as position,
                  (select unix_timestamp() - variable_value from performance_schema.global_status
                   where variable_name = 'Uptime') as run,
@@ -75,7 +75,7 @@ final class StatusQueries {
                       'binlog_format', 'replica_skip_errors', 'replica_exec_mode', 'skip_replica_start')
                     or variable_name like 'rpl_semi_sync_%' and variable_name not like '%trace_level') as settings,
                 (select group_concat(lower(variable_name), '=', variable_value separator ' ') from performance_schema.global_status
-                  where variable_name like 'Rpl_semi_sync_%' and substring_index(variable_name, '_', -1) in ('clients', 'status', 'sessions', 'tx')
+                  where variable_name like 'Rpl_semi_sync_%' and substring_index(variable_name, '_', -1) in ('clients', 'status', 'sessions', 'tx', 'times')
                     or variable_name in ('Binlog_cache_use', 'Binlog_stmt_cache_use', 'Threads_connected'))
                   as counters */""";
 

@@ -168,9 +168,10 @@ final class ClusterController {
 
     /** Call when the cluster, the group's pause or the leadership has changed, and when {@link #wakeAt} has come. */
     void advance() {
-        observer.cluster()
-                .ifPresent(each ->
-                        observer.detector(each).localEvidence().releases().onClusterChanged(each));
+        observer.cluster().ifPresent(each -> observer.detector(each)
+                .localEvidence()
+                .cancelledCommits()
+                .onClusterChanged(each));
         observer.cluster()
                 .filter(each -> !each.roles().isProtected())
                 .ifPresent(each -> observer.detector(each).localEvidence().forgetLostSemiSync());

@@ -106,7 +106,7 @@ final class ClusterObserver {
                 new FencingOutlook(settings.hooks(), settings.hookTimeout(), inspections.privilegedUsers()),
                 context.isHeldByLimit(cluster),
                 current.localEvidence().hasLostSemiSync(),
-                current.localEvidence().releases().haveClientsCancelled(),
+                current.localEvidence().cancelledCommits().haveClientsCancelled(),
                 current.isMasterDead());
     }
 
@@ -125,7 +125,7 @@ final class ClusterObserver {
                                 inspections.privilegedUsers(),
                                 context.isHeldByLimit(cluster),
                                 current.localEvidence().hasLostSemiSync(),
-                                current.localEvidence().releases().haveClientsCancelled(),
+                                current.localEvidence().cancelledCommits().haveClientsCancelled(),
                                 current.isMasterDead())));
     }
 

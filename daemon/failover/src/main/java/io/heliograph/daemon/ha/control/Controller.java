@@ -486,7 +486,7 @@ public final class Controller {
         } else if (query instanceof Query.Assess assess) {
             catchUp(assess.alias());
             return ask(assess.alias(), controller -> controller.forecasts().readiness());
-        } else if (query instanceof Query.CancelledCommits of) {
+        } else if (query instanceof Query.HaveClientsCancelled of) {
             return ask(of.alias(), controller -> controller.forecasts().haveClientsCancelled())
                     .orElse(false);
         } else if (query instanceof Query.DryRunOf of) {

@@ -168,10 +168,11 @@ final class Forecasts {
                         cluster, observer.view(cluster), server, context.now().millis()));
     }
 
-    /** See {@link Query.CancelledCommits}. */
+    /** See {@link Query.HaveClientsCancelled}. */
     Optional<Boolean> haveClientsCancelled() {
-        return observer.cluster()
-                .map(cluster ->
-                        observer.detector(cluster).localEvidence().releases().haveClientsCancelled());
+        return observer.cluster().map(cluster -> observer.detector(cluster)
+                .localEvidence()
+                .cancelledCommits()
+                .haveClientsCancelled());
     }
 }

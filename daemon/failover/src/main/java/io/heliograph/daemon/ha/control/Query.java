@@ -55,7 +55,7 @@ public sealed interface Query<R> {
     record Assess(String alias) implements Query<Optional<Readiness>> {}
 
     /** Whether this node has seen the clients of a cluster's master cancel commits in the last day. */
-    record CancelledCommits(String alias) implements Query<Boolean> {}
+    record HaveClientsCancelled(String alias) implements Query<Boolean> {}
 
     /**
      * What a command would do to a cluster. Changes nothing. See {@link io.heliograph.fsm.StateMachine#dryRun} for the

@@ -350,7 +350,7 @@ public final class FailoverPlan {
      */
     public static boolean isLosslessAsMaster(RegisteredCluster cluster, ClusterView view, HostPort server) {
         ServerStatus status = view.get(server).server();
-        Predicate<HostPort> isCovered = other -> cluster.roles().of(other).isReplacedLosslessly()
+        Predicate<HostPort> isCovered = other -> cluster.roles().of(other).hasUnrefutedNoLossProof()
                 || (view.isReachable(other)
                         && status.executed().contains(view.get(other).server().retrieved()));
         return status.isDrained()

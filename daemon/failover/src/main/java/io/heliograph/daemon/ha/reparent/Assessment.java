@@ -22,7 +22,7 @@ import io.heliograph.daemon.ha.plan.Holds;
 import io.heliograph.daemon.ha.plan.Ranking;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.plan.Situation;
-import io.heliograph.daemon.ha.topology.CommitReleases;
+import io.heliograph.daemon.ha.topology.CancelledCommitDetector;
 import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.daemon.ha.topology.Isolation;
 import io.heliograph.daemon.ha.topology.Prerequisites;
@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  * @param millis the wall clock, for pauses, maintenance and the cooldown
  * @param isHeldByLimit see {@link io.heliograph.fsm.RecentFailovers#holds}
  * @param hasLostSemiSync whether the master's commits did not wait for enough ACKs when it was last seen writable
- * @param haveClientsCancelled see {@link CommitReleases#haveClientsCancelled}
+ * @param haveClientsCancelled see {@link CancelledCommitDetector#haveClientsCancelled}
  * @param isMasterDead whether the nodes and the replicas agree on that. This node's own probes do not justify offering
  *     a forced failover
  */

@@ -93,7 +93,7 @@ final class Publication {
         boolean isReadOnly = round.isReachable(old) && !round.at(old).writable();
         boolean isLossless = isLosslessFailover();
         RoleState next = state.withMaster(old, master);
-        for (HostPort earlier : state.all(ServerState::isReplacedLosslessly)) {
+        for (HostPort earlier : state.all(ServerState::hasUnrefutedNoLossProof)) {
             // keep the proof only after a switchover or lossless failover: other changes can lose acknowledged writes
             if (!earlier.equals(master) && (isLossless || !reparent.isFailover())) {
                 next = next.with(earlier, its -> its.with(state.of(earlier).noLossProof()));

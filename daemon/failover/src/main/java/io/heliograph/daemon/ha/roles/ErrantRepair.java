@@ -23,7 +23,7 @@ import java.util.Optional;
  *
  * <ol>
  *   <li>The command records the accepted GTIDs in the verdict, which stays diverged.
- *   <li>The master runs {@link Operation.CoverGtids}. A MariaDB replica may also need
+ *   <li>The master runs {@link Operation.InjectEmptyTransactions}. A MariaDB replica may also need
  *       {@link Operation.StartApplierPast}.
  *   <li>When the reads show that, the verdict becomes consistent. Any other difference cancels the repair instead.
  * </ol>
@@ -149,7 +149,7 @@ public final class ErrantRepair {
                 ? List.of()
                 : Action.run(
                         cluster.master().address(),
-                        new Operation.CoverGtids(due.singleGtids(flavor(), COMMITS_PER_ROUND)));
+                        new Operation.InjectEmptyTransactions(due.singleGtids(flavor(), COMMITS_PER_ROUND)));
     }
 
     /** As {@link #onMaster}, for the replica. */

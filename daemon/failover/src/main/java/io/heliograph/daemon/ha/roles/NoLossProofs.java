@@ -98,10 +98,12 @@ public final class NoLossProofs {
         }
         // FLUSH STATUS also clears the count of commits with an ACK, which an old master cannot raise again
         boolean wasReset = !status.hasCommitsWithAck();
+        boolean mayHaveCommittedSinceFence = !awaitsAcks && status.flavor().canBypassReadOnly();
         return fenced(
                 status,
                 baseline != null
                         && !wasReset
+                        && !mayHaveCommittedSinceFence
                         && (baseline == countBeforeKills || (awaitsAcks && baseline == status.commitsWithoutAck())));
     }
 

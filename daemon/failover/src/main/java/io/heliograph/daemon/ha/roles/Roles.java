@@ -106,7 +106,8 @@ public final class Roles {
         actions.addAll(
                 cluster.isChangingMaster()
                         ? rejoining.prefetchPurgedGtids()
-                        : Action.firstOf(semiSync::releaseCommits, masterRole::maintainMaster, this::coverErrantGtids));
+                        : Action.firstOf(
+                                semiSync::releaseCommits, masterRole::maintainMaster, this::injectEmptyTransactions));
         if (round.hasWritableMaster()) {
             round.maintainedReplicas()
                     .forEach(server -> actions.addAll(Action.firstOf(
@@ -120,7 +121,7 @@ public final class Roles {
         return actions.stream().distinct().toList();
     }
 
-    private List<Action> coverErrantGtids() {
+    private List<Action> injectEmptyTransactions() {
         return state.all(ServerState::awaitsRepair).stream()
                 .filter(server -> canMasterCommit())
                 .flatMap(server -> repairOf(server).onMaster().stream())

@@ -209,9 +209,9 @@ public final class LiveController implements AutoCloseable {
         return loop.ask(new Query.Assess(alias)).map(this::withDeliveryWarnings);
     }
 
-    /** See {@link Query.CancelledCommits}. */
+    /** See {@link Query.HaveClientsCancelled}. */
     boolean haveClientsCancelled(String alias) {
-        return loop.ask(new Query.CancelledCommits(alias));
+        return loop.ask(new Query.HaveClientsCancelled(alias));
     }
 
     /** See {@link Query.ProbeSoon}. */

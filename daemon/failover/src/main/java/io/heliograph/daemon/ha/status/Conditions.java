@@ -240,7 +240,7 @@ public record Conditions(
         HostPort server = fault.server();
         if (!cluster.policy().isAutoRebuild() || fault.kind() != Condition.ERRANT_TRANSACTIONS || server == null) {
             return fault;
-        } else if (!cluster.roles().of(server).isReplacedLosslessly()) {
+        } else if (!cluster.roles().of(server).hasUnrefutedNoLossProof()) {
             return fault.withFact(RebuildText.NOT_AUTOMATIC);
         } else if (!hasDonor.test(server)) {
             return fault.withFact(RebuildText.NO_HEALTHY_REPLICA);
@@ -371,6 +371,8 @@ public record Conditions(
 
         List<Blocker> faults = blockers().stream()
                 .filter(blocker -> !isRestriction(blocker))
+                // the readiness can know of a reparent that has begun since the cluster was read from the log
+                .filter(blocker -> blocker.kind() != Blocker.Kind.OPERATION_RUNNING)
                 .filter(blocker -> !blocker.kind().isUnprotected() || !isCommittingAlone())
                 // just after a crash of the master, older probes still show its replicas as connected
                 .filter(blocker ->

@@ -42,7 +42,7 @@ public final class Evidence {
 
     private final Map<HostPort, Moment> unreachableSince = new LinkedHashMap<>();
 
-    private final CommitReleases releases = new CommitReleases();
+    private final CancelledCommitDetector cancelledCommits = new CancelledCommitDetector();
     private Set<String> localNodes = Set.of();
     private Streak withoutSemiSync = new Streak();
     private @Nullable Moment alive;
@@ -81,7 +81,7 @@ public final class Evidence {
     }
 
     private void observeMaster(RegisteredCluster cluster, Sample<ServerStatus> probe) {
-        releases.observe(cluster, probe);
+        cancelledCommits.observe(cluster, probe);
         GtidSet position = probe.value().position();
         int size = positions.size();
         if (size >= 2
@@ -130,11 +130,11 @@ public final class Evidence {
                         .map(Map.Entry::getKey)
                         .toList(),
                 localNodes,
-                releases.last());
+                cancelledCommits.last());
     }
 
-    public CommitReleases releases() {
-        return releases;
+    public CancelledCommitDetector cancelledCommits() {
+        return cancelledCommits;
     }
 
     /**

@@ -37,7 +37,7 @@ final class RareStates {
                     Map.entry("incomplete", ServerState::isIncomplete),
                     Map.entry("abandoned clone", ServerState::hasAbandonedClone),
                     Map.entry("unreviewed loss", ServerState::hasUnreviewedLoss),
-                    Map.entry("replaced losslessly", ServerState::isReplacedLosslessly),
+                    Map.entry("replaced losslessly", ServerState::hasUnrefutedNoLossProof),
                     Map.entry("below donor", ServerState::isBelowDonor)));
 
     private final Simulation sim;

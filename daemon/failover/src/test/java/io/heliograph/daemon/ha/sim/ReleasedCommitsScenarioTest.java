@@ -215,4 +215,36 @@ class ReleasedCommitsScenarioTest extends Scenario {
         assertThat(db1.status().commitsWithoutAck()).isPositive();
         assertThat(ready().warningMessages()).noneMatch(each -> each.contains(WARNING));
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_semi_sync_was_off_only_while_no_commit_waited_then_the_commits_were_possibly_acknowledged(
+            String version) {
+        start(Setup.semiSync(version, 3));
+        sim.applications.isIdle = true;
+        sim.run(2_000);
+        Runnable heal = isolateMasterWithApplication();
+        sim.expect("a failover", 15_000, () -> sim.master() != db1);
+        expectCompletion();
+
+        db1.setWaitsForAcks(false);
+        db1.write();
+        db1.setWaitsForAcks(true);
+        heal.run();
+
+        expectFinding(LossFinding.POSSIBLY_ACKNOWLEDGED);
+    }
+
+    @Test
+    void when_a_fence_leaves_mariadb_without_semi_sync_then_a_privileged_write_is_not_called_unacknowledged() {
+        Runnable heal = failOver(MARIADB);
+        BooleanSupplier isSent = interfereOnce(db1, "watch the position", Simulation.Interference.late(100));
+        heal.run();
+        sim.expect("the fence", 10_000, isSent);
+
+        db1.setWaitsForAcks(false);
+        db1.writeAsAdmin(transaction -> {});
+
+        expectFinding(LossFinding.UNKNOWN);
+    }
 }

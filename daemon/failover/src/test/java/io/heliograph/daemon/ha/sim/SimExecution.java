@@ -95,7 +95,7 @@ public final class SimExecution<T> {
         } else if (operation instanceof Operation.WriteMarker) {
             commit("write a marker", QUERY_TIMEOUT_MILLIS, () -> {});
             add("read the position", () -> result = server.status().executed());
-        } else if (operation instanceof Operation.CoverGtids cover) {
+        } else if (operation instanceof Operation.InjectEmptyTransactions cover) {
             cover.gtids()
                     .forEach(gtid -> commit(
                             "cover a GTID",

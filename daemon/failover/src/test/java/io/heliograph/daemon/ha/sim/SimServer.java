@@ -208,6 +208,7 @@ public final class SimServer {
     private long receivedAcks;
     private long commitsWithAck;
     private long commitsWithoutAck;
+    private long timesTurnedOff;
     /** Whether it has ever told a client of a commit that had too few ACKs. */
     boolean hasAcknowledgedAlone;
     /** The ids of the transactions that it has reported as successful, although they still waited for an ACK. */
@@ -1008,11 +1009,13 @@ public final class SimServer {
     void flushStatus() {
         commitsWithAck = 0;
         commitsWithoutAck = 0;
+        timesTurnedOff = 0;
     }
 
     /** Sets the master side of semi-sync. Disabling it reports every waiting commit as successful. */
     public void setWaitsForAcks(boolean isEnabled) {
         commitsWithoutAck += isEnabled || waiting.isEmpty() ? 0 : 1;
+        timesTurnedOff += waitsForAcks && !isEnabled ? 1 : 0;
         waitsForAcks = isEnabled;
         hasFallenBack = false;
         settings = null;
@@ -1289,13 +1292,13 @@ public final class SimServer {
         run = Math.max(run + 1, FIRST_RUN + servers.now() / 1000);
         starts++;
         loggedAtStart = binlog.size();
-        flushStatus();
         isOutOfConnections = false;
         isApplierBlocked = false;
         hasLongStatement = false;
         requiredAcks = 1;
         sourceId = "";
         setWaitsForAcks(false);
+        flushStatus();
         setSendsAcks(sendsAcksAtStart);
         if (hasDefaultsAtStart) {
             setNetTimeout(60);
@@ -1646,6 +1649,9 @@ public final class SimServer {
         all.put(
                 isMariaDb ? "rpl_semi_sync_master_no_tx" : "rpl_semi_sync_source_no_tx",
                 Long.toString(commitsWithoutAck));
+        all.put(
+                isMariaDb ? "rpl_semi_sync_master_no_times" : "rpl_semi_sync_source_no_times",
+                Long.toString(timesTurnedOff));
         all.put(
                 isMariaDb ? "rpl_semi_sync_master_yes_tx" : "rpl_semi_sync_source_yes_tx",
                 Long.toString(commitsWithAck));

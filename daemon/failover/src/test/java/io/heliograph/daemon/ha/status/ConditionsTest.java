@@ -269,4 +269,11 @@ class ConditionsTest {
                         .severity())
                 .isEqualTo(Condition.Severity.CRITICAL);
     }
+
+    @Test
+    void when_only_the_readiness_knows_of_a_new_switchover_then_no_fault_is_shown() {
+        Readiness newer = new Readiness.Blocked(List.of(new Blocker(Blocker.Kind.OPERATION_RUNNING, "running")));
+
+        assertThat(status(Condition.NONE, AUTOMATIC, newer).conditions()).isEmpty();
+    }
 }

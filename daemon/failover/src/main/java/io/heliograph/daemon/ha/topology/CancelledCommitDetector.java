@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Follows a master's count of commits without a semi-sync ACK through one node's probes. On MariaDB, a client that
  * cancels a waiting commit raises that count, and is told that the commit has succeeded.
  */
-public final class CommitReleases {
+public final class CancelledCommitDetector {
 
     /** Clients cancel commits only when those are slow, which can be as rare as a nightly job. */
     private static final Duration WARNING_PERIOD = Duration.ofDays(1);

@@ -94,6 +94,18 @@ class RestoreScenarioTest extends Scenario {
     }
 
     @Test
+    void when_the_operator_starts_and_compares_the_servers_as_advised_then_the_successor_is_published() {
+        restoreUnfinishedFailover();
+        db2.kill();
+        db1.restart(false);
+        expectUnconfirmedMaster();
+
+        runShownCommand();
+
+        assertThat(sim.master()).isSameAs(db2);
+    }
+
+    @Test
     void when_a_group_without_automatic_failover_is_restored_with_empty_keys_then_they_stay_empty() {
         Setup setup = Setup.asynchronous(MARIADB, 3);
         setup.isAutomatic = false;

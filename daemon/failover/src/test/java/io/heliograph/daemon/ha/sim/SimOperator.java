@@ -12,6 +12,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.control.Query;
@@ -19,6 +20,7 @@ import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.rebuild.RebuildCheck;
 import io.heliograph.daemon.ha.reparent.Preflight;
@@ -48,7 +50,12 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The operator. A command line becomes the Raft command that the API would append, or a statement on a server. */
+/**
+ * The operator. A command line becomes the Raft command that the API would append, or a statement on a server.
+ *
+ * <p>It decides from the status, the Raft log and the leader's {@link #read} of the servers. It touches a server only
+ * to act on it, and then learns the result of that action.
+ */
 final class SimOperator {
 
     private static final String ALIAS = Simulation.ALIAS;
@@ -165,6 +172,10 @@ final class SimOperator {
                 null);
     }
 
+    private ProbeResult shown(SimServer server) {
+        return read().actual(server.address());
+    }
+
     private Map<HostPort, Outcome<ServerStatus>> probeAll() {
         Map<HostPort, Outcome<ServerStatus>> outcomes = new LinkedHashMap<>();
         sim.cluster()
@@ -263,7 +274,7 @@ final class SimOperator {
     boolean followSafely(ClusterStatus status, Consumer<SimServer> start) {
         return worstFirst(status).map(ActiveCondition::remedy).anyMatch(remedy -> {
             List<SimServer> down = sim.servers.all().stream()
-                    .filter(server -> !sim.leader().reaches(server))
+                    .filter(server -> shown(server).isDown())
                     .filter(server -> asksToStart(remedy, server))
                     .toList();
             if (down.isEmpty()) {
@@ -316,9 +327,36 @@ final class SimOperator {
         return condition.kind() == Condition.UNCONFIRMED_MASTER && condition.server() == null;
     }
 
-    /** Compares the servers, as the safe step says: the one that was promoted last has the newest writes. */
+    /** Returns false if the server's host says that it is running already. */
+    private boolean start(SimServer server) {
+        if (server.isRunning()) {
+            return false;
+        }
+        intervene("starts " + server);
+        server.restart(true);
+        return true;
+    }
+
+    /** As the safe step says, starts the servers that are down, and compares the GTID positions. */
     private boolean confirmMaster() {
-        return run("heliograph publish " + ALIAS + " " + sim.safety.current().address());
+        sim.servers.all().stream().filter(server -> shown(server).isDown()).forEach(this::start);
+        ClusterView view = read();
+        List<HostPort> tops = view.reachable().stream()
+                .filter(server -> view.get(server).source() == null || Replicas.isPromoted(view.get(server)))
+                .toList();
+        Predicate<HostPort> isNewest = server -> tops.stream().allMatch(other -> view.get(server)
+                .server()
+                .executed()
+                .contains(view.get(other).server().executed()));
+        HostPort published = sim.cluster().master().address();
+        // if the positions do not decide, the roles show which server the applications wrote to last
+        HostPort newest = tops.stream()
+                .max(Comparator.comparing(isNewest::test)
+                        .thenComparing(server -> view.get(server).writable())
+                        .thenComparing(view::hasRunningReplica)
+                        .thenComparing(published::equals))
+                .orElse(published);
+        return run("heliograph publish " + ALIAS + " " + newest);
     }
 
     private static boolean changesSomething(String command) {
@@ -401,24 +439,34 @@ final class SimOperator {
         };
     }
 
-    /** The operator first compares the data of a server that may have diverged, as the message demands. */
+    /** The operator first makes the check that the advice demands. */
     private boolean acceptData(HostPort server) {
+        if (sim.cluster().monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL) {
+            ErrantRepair repair = new ErrantRepair(sim.cluster(), read(), server);
+            if (repair.isNeeded() && repair.blocker().isEmpty()) {
+                return reviewStatements(sim.servers.get(server), repair.gtids())
+                        && commit(new Command.SetRoleState(
+                                ALIAS, sim.cluster().revision().value(), repair.begun()));
+            }
+        }
         ActiveCondition worst = sim.status().worst();
         // a promoted server is ahead of the published one, and the message asks only whether its data is complete
         boolean isPromoted = worst.kind() == Condition.UNCONFIRMED_MASTER && Objects.equals(server, worst.server());
-        boolean hasDiverged = !isPromoted
-                && sim.cluster().roles().of(server).isDiverged()
-                && sim.servers.get(server).differsFrom(sim.master());
-        if (sim.cluster().monitoring().orElseThrow().kind() == Monitoring.Kind.MYSQL
-                && !sim.servers.get(server).hasMoreThan(sim.master())) {
-            ErrantRepair repair = new ErrantRepair(sim.cluster(), read(), server);
-            if (repair.isNeeded() && repair.blocker().isEmpty()) {
-                return commit(
-                        new Command.SetRoleState(ALIAS, sim.cluster().revision().value(), repair.begun()));
-            }
-        }
-        return !hasDiverged
+        boolean needsChecksums = !isPromoted && sim.cluster().roles().of(server).isDiverged();
+        return (!needsChecksums || compareChecksums(sim.servers.get(server)))
                 && (!unsafeCheck(server).hasDataToAccept() || commit(new Command.Acknowledge(ALIAS, server)));
+    }
+
+    /** Reads the statements that the dry run lists, and no others. Returns whether they are harmless. */
+    private boolean reviewStatements(SimServer server, GtidSet listed) {
+        sim.trace("the operator reads the statements " + listed + " of " + server);
+        return server.missingOn(sim.master()).stream().map(server::gtidOf).noneMatch(listed::contains);
+    }
+
+    /** Checks the data, as {@link Advice#acceptData} says. Returns false if it differs, or if a server is down. */
+    private boolean compareChecksums(SimServer server) {
+        sim.trace("the operator compares the checksums of " + server + " and " + sim.master());
+        return server.isRunning() && sim.master().isRunning() && !server.differsFrom(sim.master());
     }
 
     private static @Nullable HostPort option(List<String> words, String name) {
@@ -551,7 +599,7 @@ final class SimOperator {
     /** Ends pauses and maintenance, or else repairs the servers. Returns false if there was nothing to do. */
     boolean repairServers() {
         SimServer master = sim.master();
-        if (!master.isWritable() || !master.isRunning()) {
+        if (!shown(master).writable()) {
             return false;
         } else if (sim.status().conditions().stream().anyMatch(SimOperator::isUnconfirmedAfterRestore)) {
             return confirmMaster();
@@ -575,7 +623,7 @@ final class SimOperator {
                 sim.run(REPAIR_MILLIS);
             }
         }
-        if (ownsSemiSync() && sim.setup.sendsAcks(1) && !master.waitsForAcks()) {
+        if (ownsSemiSync() && sim.setup.sendsAcks(1) && !shown(master).server().isSemiSyncMaster()) {
             intervene("enables semi-sync on " + master);
             master.setRequiredAcks(Math.max(1, sim.setup.requiredAcks));
             master.setWaitsForAcks(true);
@@ -628,7 +676,8 @@ final class SimOperator {
                     .waitingFor();
             if (wait != null
                     && (!wait.name().equals(Blocker.Kind.WAITING.text())
-                            || (server.source() != null && !server.isReplicating()))) {
+                            || (shown(server).source() != null
+                                    && !shown(server).server().isReplicating()))) {
                 run("heliograph abort " + ALIAS + " " + server.address());
             }
         }
@@ -667,16 +716,14 @@ final class SimOperator {
         HostPort address = server.address();
         if (isRebuild(remedy.action())) {
             return replaceData(server);
-        } else if (isOneOf(remedy, Advice.start(address)) && !server.isRunning()) {
-            intervene("starts " + server);
-            server.restart(true);
+        } else if (isOneOf(remedy, Advice.start(address)) && start(server)) {
             // the runbook dead-replica says to rebuild a server that does not start
-            return server.isRunning() || replaceData(server);
+            return !shown(server).isDown() || replaceData(server);
         } else if (isOneOf(remedy, Advice.repairApplier(ALIAS, address))) {
             intervene("starts the applier of " + server);
             server.startApplier();
             sim.run(REPAIR_MILLIS);
-            return !server.hasApplierError() || replaceData(server);
+            return !shown(server).server().hasApplierError() || replaceData(server);
         } else if (remedy.lastResort() != null && isRebuild(remedy.lastResort().action())) {
             return replaceData(server);
         } else if (isOneOf(remedy, Advice.repairReceiver(address))) {
@@ -695,7 +742,8 @@ final class SimOperator {
     /** If the command cannot do it, takes the steps of {@code docs/runbooks/errant-transactions.md#rebuild-by-hand}. */
     private boolean replaceData(SimServer server) {
         sim.safety.onAdvisedRebuild(server);
-        if (sim.rebuilds.isCopying(server) || (sim.setup.canRebuild && startRebuild(server))) {
+        if (sim.cluster().roles().runningRebuild(server.address()).isPresent()
+                || (sim.setup.canRebuild && startRebuild(server))) {
             return superviseRebuild(server);
         }
         intervene("rebuilds " + server);
@@ -718,14 +766,18 @@ final class SimOperator {
     /** Restores what Heliograph does not manage. {@link Liveness} lists this among its exemptions. */
     private boolean restoreOwnSettings(SimServer server, SimServer master) {
         boolean sendsAcks = sim.setup.sendsAcks(server.index() + 1);
-        if (!server.replicatesFrom(master)) {
+        ClusterView view = read();
+        ProbeResult replica = view.get(server.address());
+        ServerStatus status = replica.server();
+        if (!status.isReplicating()
+                || !view.rootOf(server.address(), master.address()).equals(master.address())) {
             return false;
-        } else if (mustTidy && sendsAcks && server.source() != master) {
+        } else if (mustTidy && sendsAcks && !master.address().equals(replica.source())) {
             intervene("detaches " + server);
             server.changeSource(null);
             attach(server);
             return true;
-        } else if (ownsSemiSync() && (server.waitsForAcks() || (sendsAcks && !server.isAcknowledging()))) {
+        } else if (ownsSemiSync() && (status.isSemiSyncMaster() || (sendsAcks && !status.isAcknowledging()))) {
             intervene("corrects semi-sync on " + server);
             server.setWaitsForAcks(false);
             server.stopReceiver();

@@ -88,6 +88,8 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Reme
         NO_CANDIDATE(false),
         INVALID_CANDIDATE(false),
         POSSIBLE_DATA_LOSS(true),
+        /** Every candidate lacks too much, but one may still catch up from its intermediate master. */
+        MAY_CATCH_UP(POSSIBLE_DATA_LOSS),
         NO_QUORUM(false),
         PAUSED(false),
         COOLDOWN(false),
@@ -170,6 +172,11 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Reme
             this.text = sameCause.text();
         }
 
+        Kind(Kind general) {
+            this.isIgnorable = general.isIgnorable;
+            this.text = general.text;
+        }
+
         /** The kind for a replica whose status cannot be read. */
         public static Kind ofUnreadable(ProbeResult replica) {
             return replica.isDown() ? DEAD_REPLICA : PROBE_FAILED;
@@ -177,7 +184,10 @@ public record Blocker(Kind kind, @Nullable HostPort server, String message, Reme
 
         /** Whether it says that a failover may lose writes. No switchover has such a blocker. */
         public boolean isAboutLoss() {
-            return this == POSSIBLE_DATA_LOSS || this == UNSEEN_REPLICA || this == COMMITTING_ALONE;
+            return this == POSSIBLE_DATA_LOSS
+                    || this == MAY_CATCH_UP
+                    || this == UNSEEN_REPLICA
+                    || this == COMMITTING_ALONE;
         }
 
         /** Whether it says that the cluster is not protected. */

@@ -481,7 +481,7 @@ public final class FailoverPlan {
                 .map(this::at)
                 .anyMatch(each -> each.isConnected() && !master.equals(each.source()));
         return new Blocker(
-                Kind.POSSIBLE_DATA_LOSS,
+                mayCatchUp ? Kind.MAY_CATCH_UP : Kind.POSSIBLE_DATA_LOSS,
                 best,
                 ReadinessText.exceedsMaxDataLoss(
                                 cause, DataLoss.seconds(cluster.policy().maxDataLossMillis()))

@@ -10,7 +10,6 @@ import io.heliograph.command.Step;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
-import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Hook;
@@ -50,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>L1 adds a minute after the warning {@code SLOW_DETECTION}.
  *   <li>After the warning {@code WRITES_BLOCKED}, the new master need only be writable. The same applies to a strict
  *       cluster whose replicas cannot reach each other. Its status must say {@code writes-blocked} afterwards.
- *   <li>An asynchronous failover may start despite the blocker {@code possible-data-loss} if that says that a
+ *   <li>An asynchronous failover may start despite the blocker {@code MAY_CATCH_UP}, which says that a
  *       candidate can catch up from its intermediate master.
  *   <li>A failover may start despite the blocker {@code out-of-service} if that rebuild has failed without erasing.
  *   <li>L2 accepts a replica that has started with ACKs on, and a readiness that is blocked by the cluster's own
@@ -223,7 +222,7 @@ final class Liveness {
         if (!(sim.status().readiness() instanceof Readiness.Blocked blocked)
                 || !isServed()
                 || sim.cluster().isReparenting()
-                || blocked.blockers().stream().allMatch(each -> each.message().endsWith(ReadinessText.MAY_CATCH_UP))
+                || blocked.blockers().stream().allMatch(each -> each.kind() == Blocker.Kind.MAY_CATCH_UP)
                 || endsARestrictionWithin(millis)) {
             return;
         }

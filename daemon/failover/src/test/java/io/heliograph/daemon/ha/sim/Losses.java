@@ -62,10 +62,12 @@ final class Losses {
         if (failover != null) {
             failover.lost.add(transaction);
             sim.check(
-                    failover.report().contains(TimelineText.NOT_FENCED)
-                            && Step.first(Step.Type.NOT_FENCED, failover.reparent.timeline())
-                                    .isPresent(),
-                    "S1: the replaced " + old + " acknowledges a write, and the timeline says: " + failover.report());
+                    Step.first(Step.Type.NOT_FENCED, failover.reparent.timeline())
+                            .isPresent(),
+                    "S1: the replaced " + old + " acknowledges a write, and the timeline calls it fenced");
+            sim.check(
+                    failover.report().contains(TimelineText.NOT_FENCED),
+                    "S2: the report omits that " + old + " is not fenced: " + failover.report());
         }
     }
 

@@ -151,7 +151,6 @@ public final class Replicas {
                         && unknown.size() > MAX_UNKNOWN_TRANSACTIONS
                         && 2 * unknown.size() > now.executed().size())
                 || isFromOtherCluster(cluster.roles(), now, master)
-                || now.executed().isUnrelatedTo(knownGtids)
                 || (known != null && known.starts() > 0 && now.starts() > 0 && now.starts() <= known.starts())
                 // it lacks more than half of its known transactions; a crash would lose only the last few
                 || 2 * knownGtids.subtract(now.executed()).size() > knownGtids.size();

@@ -300,6 +300,31 @@ class LossScenarioTest extends Scenario {
         expectLastToBeSuspectOnItsReturn();
     }
 
+    /** Its ACK would cover a write that it has skipped, because it has a lost transaction with the same GTID. */
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_an_unchecked_replica_returns_with_a_reused_gtid_then_it_never_enters_the_semi_sync_set(String version) {
+        start(Setup.semiSync(version, 3));
+        restartBehindLastReplica(db1);
+        sim.expect("the failover stops the receivers", 10_000, () -> !db2.isReceiverStarted());
+        last.kill();
+        resumeByHand(db1);
+        sim.expect(
+                "db3 is unchecked, and outside the set",
+                30_000,
+                () -> stateOf(last).isUnchecked() && !stateOf(last).isInSemiSyncSet());
+        db1.write();
+        sim.run(3_000);
+
+        last.restart(true);
+
+        sim.expectAlways(
+                "db3 stays outside",
+                8_000,
+                () -> !last.isAcknowledging() && !stateOf(last).isInSemiSyncSet());
+        assertThat(stateOf(last).isDiverged()).isTrue();
+    }
+
     @Test
     void when_the_old_master_has_written_with_the_id_of_its_successor_then_no_loss_is_measured() {
         start(Setup.asynchronous(MARIADB, 2));

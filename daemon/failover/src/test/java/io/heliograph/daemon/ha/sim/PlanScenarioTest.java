@@ -18,8 +18,10 @@ import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.RegisteredCluster;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,12 +41,16 @@ class PlanScenarioTest extends Scenario {
     }
 
     private FailoverPlan plan(ClusterView view, Request request) {
+        return plan(view, request, new Situation.Proposed());
+    }
+
+    private FailoverPlan plan(ClusterView view, Request request, Situation.Stage stage) {
         Situation.Fence fence = view.isReachable(db2.address()) ? new Situation.ReadOnly() : new Situation.Unfenced();
         return FailoverPlan.of(
                 new Situation(
                         sim.cluster(),
                         view,
-                        new Situation.Proposed(),
+                        stage,
                         fence,
                         DataLoss.of(List.of()),
                         Candidates.Observations.NONE,
@@ -375,5 +381,75 @@ class PlanScenarioTest extends Scenario {
 
         sim.expect("db2 resumes", 20_000, db2::isWritable);
         assertThat(steps(Step.Type.DATA_LOSS)).contains("has lost at least");
+    }
+
+    // ---- a read-only master whose last writes the candidate lacks
+
+    private void beginFailoverToLaggingReplica() {
+        leaveLastWritesOn(last);
+        db2.beginReadOnly();
+        sim.run(1_000);
+        heliograph("failover orders --candidate db3:3306");
+    }
+
+    private void expectNoMasterWithoutWritesOfLast() {
+        sim.expectAlways("no master lacks the writes of db4", 40_000, () -> !last.hasMoreThan(sim.master()));
+    }
+
+    @Test
+    void when_the_replica_with_the_last_writes_is_detached_during_the_failover_then_its_writes_are_kept() {
+        beginFailoverToLaggingReplica();
+        last.changeSource(null);
+
+        expectNoMasterWithoutWritesOfLast();
+    }
+
+    @Test
+    void when_the_receiver_of_the_candidate_cannot_be_stopped_then_it_does_not_count_as_complete() {
+        beginFailoverToLaggingReplica();
+        sim.interference = (target, text) -> target == sim.db(3) && text.startsWith("stop") && sim.master() == db2
+                ? Simulation.Interference.ERROR
+                : Simulation.Interference.NONE;
+
+        FailoverPlan running = plan(
+                sim.operator.read(),
+                Request.failover(sim.db(3).address(), false, ""),
+                new Situation.Running(sim.reparent(), Duration.ZERO, Set.of()));
+        assertThat(running.donors()).containsExactly(last.address());
+
+        expectNoMasterWithoutWritesOfLast();
+    }
+
+    // ---- servers that the policy or the log does not list
+
+    @Test
+    void when_a_delayed_replica_has_acknowledged_the_last_writes_against_the_policy_then_its_writes_are_kept() {
+        start(Setup.semiSync(MYSQL, 4).delayed(4));
+        last.stopReceiver();
+        last.setSendsAcks(true);
+        last.startReceiver();
+        sim.interference = (target, text) ->
+                target == last && db1.isRunning() ? Simulation.Interference.ERROR : Simulation.Interference.NONE;
+        expectProtectionBy(last);
+        leaveLastWritesOn(last);
+        db1.kill();
+
+        expectNoMasterWithoutWritesOfLast();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_a_server_has_the_data_of_another_cluster_then_either_the_log_or_the_master_shows_it(boolean isKnown) {
+        ServerStatus foreign = ServerStatus.of("b", "2", GtidSet.parse("b:1-1000"));
+        ServerStatus own = ServerStatus.of("a", "1", GtidSet.parse("a:1-1000"));
+        List<KnownServer> known = isKnown ? List.of(KnownServers.entryOf(last.address(), own)) : List.of();
+        RegisteredCluster cluster = sim.cluster()
+                .withMonitoring(sim.cluster().monitoring().orElseThrow().withKnown(List.of(), known));
+
+        assertThat(Replicas.hasChangedIdentity(
+                        cluster,
+                        last.address(),
+                        Map.of(last.address(), foreign, db2.address(), isKnown ? ServerStatus.UNKNOWN : own)))
+                .isTrue();
     }
 }

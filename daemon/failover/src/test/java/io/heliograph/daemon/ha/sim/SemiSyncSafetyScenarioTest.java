@@ -102,6 +102,29 @@ class SemiSyncSafetyScenarioTest extends Scenario {
         assertThat(stateOf(last).formerSources()).contains(db1.address());
     }
 
+    /** Only db3, which is leaving, and db4, which is outside the set, receive the last write and the marker. */
+    @Test
+    void when_the_marker_returns_without_an_ack_then_the_replica_with_the_last_write_stays_in_the_set() {
+        start(Setup.semiSync(MARIADB, 4).delayed(4));
+        SimServer leaving = sim.db(3);
+        sim.applications.isIdle = true;
+        sim.run(3_000);
+        sim.operator.pause(leaving, HOUR);
+        sim.expect("db3 is to stop its ACKs", 8_000, interfereOnce(leaving, "stop", Simulation.Interference.late(100)));
+        db2.setReceiveLag(HOUR);
+        AtomicBoolean isAcknowledged = new AtomicBoolean();
+        db1.write(transaction -> isAcknowledged.set(true));
+        sim.expect("db3 acknowledges the write", 100, isAcknowledged::get);
+        sim.expect("the marker waits", 3_000, () -> db1.waitingCommits() > 0);
+
+        db1.cancelCommits();
+        db1.flushStatus();
+        sim.run(1_000);
+
+        List.of(db1, leaving, last).forEach(SimServer::kill);
+        expectNoPromotion(10_000);
+    }
+
     // ---- entering the set
 
     @ParameterizedTest

@@ -86,9 +86,13 @@ public final class Pauses {
         long until = cluster.restrictions().cooldownUntil();
         boolean hasExpired = until > 0
                 && until <= System.currentTimeMillis()
-                && cluster.tenure().rejected() == null
-                && cluster.roles().all(ServerState::hasUnreviewedLoss).isEmpty();
+                && cluster.tenure().rejected() == null;
         WriteOutcome outcome = service.append(new Command.Acknowledge(cluster.alias(), null));
+        List<HostPort> unreviewed = cluster.roles().all(ServerState::hasUnreviewedLoss);
+        if (!unreviewed.isEmpty() && outcome instanceof WriteOutcome.Committed done) {
+            return done.with(List.of(
+                    "this has also ended the problem lost-writes: " + ConditionText.releasedCommits(unreviewed)));
+        }
         return hasExpired && outcome instanceof WriteOutcome.Committed ? WriteOutcome.Committed.UNCHANGED : outcome;
     }
 }

@@ -98,7 +98,8 @@ final class UnsafeCommand {
                 });
                 return isPossible ? ExitCodes.DONE : ExitCodes.REFUSED;
             }
-            String risk = "if " + server + " is the master, or is promoted later, every write that it lacks is lost";
+            String risk = "if " + server
+                    + " is the master, or is promoted later, every write that it lacks is lost, and its differing rows become the valid ones";
             confirmation.require(this, risk, () -> {
                 JsonNode preview = preview();
                 printPreview(preview);

@@ -6,7 +6,6 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.command.ServerState;
 import io.heliograph.daemon.admin.ClusterSetup;
 import io.heliograph.daemon.db.ErrantPreview;
-import io.heliograph.daemon.ha.explain.DivergenceText;
 import io.heliograph.daemon.ha.roles.ErrantRepair;
 import io.heliograph.daemon.ha.roles.UnsafeCheck;
 import io.heliograph.daemon.ha.runtime.ReparentPlanner.RepairPlan;
@@ -38,6 +37,7 @@ public record UnsafeApi(
         LocalNode node, ClusterSetup setup, WriteService service, WriteHandler writes, ClusterJson json) {
 
     private static final Duration REPAIR_TIMEOUT = Duration.ofSeconds(15);
+    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
     private static final String NOT_REPAIRED = "the errant transactions are not repaired: ";
     private static final String NOT_READ = "it does not respond, or this node has no admin login";
 
@@ -122,8 +122,12 @@ public record UnsafeApi(
                 return outcome;
             }
             if (done.changed()) {
-                return done.withServerChanges(List.of(server + ": repaired the errant transactions "
-                        + DivergenceText.gtids(plan.view().get(server).server(), repair.gtids())));
+                return done.withServerChanges(
+                                List.of(server + ": repaired the errant transactions up to " + repair.expectation()))
+                        .with(repair.exposedReplicas().stream()
+                                .map(other -> other + " is unreachable; if " + server
+                                        + " is promoted before it has caught up, it receives the errant transactions")
+                                .toList());
             }
             node.catchUp();
         }
@@ -134,6 +138,7 @@ public record UnsafeApi(
         Supplier<ServerState> state = () -> node.cluster(alias).roles().of(server);
         return Polling.await(System.nanoTime() + REPAIR_TIMEOUT.toNanos(), 50, () -> !state.get()
                         .awaitsRepair())
+                .thenCompose(unused -> awaitProbes(alias))
                 .thenApply(unused -> {
                     if (state.get().awaitsRepair()) {
                         return ProblemKind.OUTCOME_UNKNOWN.response(
@@ -141,6 +146,18 @@ public record UnsafeApi(
                     }
                     return state.get().isDiverged() ? changed(server) : json.withCluster(committed, alias);
                 });
+    }
+
+    /** Older probes would still show the errant transactions in the readiness of the response. */
+    private CompletableFuture<?> awaitProbes(String alias) {
+        long start = System.nanoTime();
+        json.controller().probeSoon(alias);
+        return Polling.await(
+                start + PROBE_TIMEOUT.toNanos(), 50, () -> json.controller().report(alias).values().stream()
+                        .allMatch(probe -> probe.isDown()
+                                || probe.ageMillis()
+                                        < Duration.ofNanos(System.nanoTime() - start)
+                                                .toMillis()));
     }
 
     private static ApiResponse changed(HostPort server) {

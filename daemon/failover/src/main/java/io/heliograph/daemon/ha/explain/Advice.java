@@ -157,7 +157,7 @@ public final class Advice {
 
     public static Remedy reviewLoss(String alias) {
         return Remedy.of(
-                "Save those transactions, and review them with the owners of the applications, as the runbook describes. Then end this problem with "
+                "A rebuild saves those transactions in a file, which the history names. Review them with the owners of the applications, as the runbook describes. Then end this problem with "
                         + Commands.endCooldown(alias) + ".",
                 Commands.history(alias));
     }
@@ -366,7 +366,7 @@ public final class Advice {
     public static Remedy repairErrant(String alias, HostPort server) {
         return Remedy.ofLastResort(
                 "If the errant statements are harmless, keep the data of " + server
-                        + " without a copy. To see them, add --dry-run.",
+                        + " without a copy. First run this command with --dry-run, which shows them.",
                 Commands.acceptServer(alias, server),
                 "Any rows that they have changed stay different, even if it becomes the master.");
     }
@@ -396,6 +396,13 @@ public final class Advice {
     public static Remedy repairApplier(String alias, HostPort server) {
         return Remedy.of(
                         "Read the error of its applier. Correct the row on this replica, with sql_log_bin = 0. Then run START REPLICA.",
+                        Commands.showReplication(server))
+                .or(eraseReplica(alias, server));
+    }
+
+    public static Remedy applyOutOfOrder(String alias, HostPort server) {
+        return Remedy.of(
+                        "Read the error of its applier. If it names an errant transaction that you have accepted, turn gtid_strict_mode off on this replica, and run START REPLICA. Turn the mode on again when the replica has caught up.",
                         Commands.showReplication(server))
                 .or(eraseReplica(alias, server));
     }

@@ -197,8 +197,9 @@ public final class ReadinessText {
     }
 
     public static String clientsCancelCommits(HostPort master) {
-        return master + " has completed commits without a semi-sync ACK, because its clients cancel commits."
-                + " In a partition, each such commit would be reported as a success, and then be lost."
+        return master
+                + " has completed commits without a semi-sync ACK in the last day, because its clients cancel commits."
+                + " In a partition, commits could then succeed without an ACK. The worst-case data loss does not count them."
                 + " Replace KILL QUERY and setQueryTimeout with a server-side or socket timeout";
     }
 }

@@ -62,7 +62,7 @@ public final class RebuildText {
     public static final String LEADER_CHANGED = "the leader has changed";
     public static final String CLUSTER_CHANGED = "the cluster has changed since it was checked";
     public static final String NOT_AUTOMATIC =
-            "it is not rebuilt automatically, because applications may have been told of these writes";
+            "it is not rebuilt automatically, because applications may have seen these writes succeed";
 
     private RebuildText() {}
 

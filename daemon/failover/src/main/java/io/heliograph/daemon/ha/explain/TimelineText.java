@@ -130,8 +130,8 @@ public final class TimelineText {
     /** The name of a finding, and its reason. */
     public static String finding(LossFinding finding) {
         return switch (finding) {
-            case NOT_ACKNOWLEDGED -> "not acknowledged, because the old master has released no commit without an ACK";
-            case UNKNOWN -> "unknown whether applications were told of them, because there is no evidence, as after a restart";
+            case NOT_ACKNOWLEDGED -> "not acknowledged to any application, because the old master has completed no commit without an ACK";
+            case UNKNOWN -> "unknown, because nothing proves that no application saw such a commit succeed";
             case POSSIBLY_ACKNOWLEDGED -> "possibly acknowledged, because the old master has completed commits without an ACK";
         };
     }

@@ -91,6 +91,13 @@ public final class ErrantRepair {
                 : Optional.empty();
     }
 
+    /** The unreachable MariaDB replicas, which this server would send its errant transactions after a promotion. */
+    public List<HostPort> exposedReplicas() {
+        return view.servers().keySet().stream()
+                .filter(other -> !isMySql() && !view.isReachable(other))
+                .toList();
+    }
+
     private boolean canCompare() {
         return divergence.isComparable(server) && !cluster.isChangingMaster();
     }

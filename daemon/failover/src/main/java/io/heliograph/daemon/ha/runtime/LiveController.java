@@ -215,7 +215,7 @@ public final class LiveController implements AutoCloseable {
     }
 
     /** See {@link Query.ProbeSoon}. */
-    void probeSoon(String alias) {
+    public void probeSoon(String alias) {
         loop.ask(new Query.ProbeSoon(alias));
     }
 

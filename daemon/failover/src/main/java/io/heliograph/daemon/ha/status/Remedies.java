@@ -290,6 +290,8 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
         ProbeResult replica = at(server);
         if (stateOf(server).needsPurged()) {
             return found.withRemedy(Advice.ONLY_THE_APPLIER); // repointing would discard its relay log
+        } else if (replica.server().sources().stream().anyMatch(ServerStatus.Source::isOutOfOrder)) {
+            return found.withRemedy(Advice.applyOutOfOrder(alias(), server));
         } else if (replica.server().hasApplierError()) {
             return found.withRemedy(Advice.repairApplier(alias(), server));
         } else if (Replicas.isReceiverStarted(replica)) {

@@ -9,6 +9,7 @@ import io.heliograph.command.Verdict;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.UnsafeText;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.roles.ErrantRepair;
@@ -199,5 +200,24 @@ class RepairScenarioTest extends Scenario {
 
         assertThat(sim.cluster().roles().restored().of(db2.address()))
                 .matches(its -> its.isDiverged() && !its.awaitsRepair());
+    }
+
+    @Test
+    void when_a_strict_replica_has_missed_the_repair_and_the_failover_then_the_advice_names_the_mode() {
+        startIdle(STRICT, 3);
+        last.kill();
+        diverge(db2, 1);
+        assertThat(new ErrantRepair(sim.cluster(), sim.operator.read(), db2.address()).exposedReplicas())
+                .containsExactly(last.address());
+        accept(db2);
+        expectRepaired(db2);
+        db1.kill();
+        sim.applications.isIdle = false;
+        expectMaster(db2);
+
+        last.restart(true);
+
+        sim.expect("the advice", 20_000, () -> sim.status().conditions().stream()
+                .anyMatch(each -> each.remedy().equals(Advice.applyOutOfOrder("orders", last.address()))));
     }
 }

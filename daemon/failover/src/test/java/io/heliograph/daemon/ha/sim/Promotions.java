@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Two more servers count as promoted, and the product warns of neither: the tool's candidate, if it has its data and
  * an accident makes it writable before the tool does; and the server from which the operators have rebuilt all others
- * at the end of a history.
+ * at the end of a history. A candidate that has crashed counts for as long as it keeps a replica that was repointed.
  */
 final class Promotions {
 
@@ -82,6 +82,9 @@ final class Promotions {
     /** The replica that the tool is about to promote, and to which it may have repointed the others. */
     private @Nullable SimServer chosen;
 
+    /** The candidate that was down when the tool came to promote it; null after any later promotion. */
+    private @Nullable SimServer abandoned;
+
     private long unusedMillis;
     private long acceptedMillis;
 
@@ -102,12 +105,14 @@ final class Promotions {
     }
 
     void onPromoted(SimServer server) {
+        abandoned = null;
         promoted.add(server);
         onRebuilt(server);
     }
 
     /** @param server null when the tool's failover has ended */
     void onChosen(@Nullable SimServer server) {
+        abandoned = chosen != null && !chosen.isRunning() ? chosen : abandoned;
         chosen = server;
     }
 
@@ -149,7 +154,9 @@ final class Promotions {
     /** The nodes have published a master. */
     void onDetected() {
         SimServer server = sim.master();
-        if (server == chosen && server.isWritable() && !hasLostData(server)) {
+        boolean keepsRepointedReplica =
+                server == abandoned && sim.servers.all().stream().anyMatch(each -> each.source() == server);
+        if ((server == chosen || keepsRepointedReplica) && server.isWritable() && !hasLostData(server)) {
             onPromoted(server); // an accident has made it writable a moment before the tool would have
         }
         boolean isIntact = sim.now() - lostAt.getOrDefault(server, sim.now()) < DECISION_MILLIS;

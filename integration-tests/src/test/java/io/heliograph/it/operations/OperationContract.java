@@ -166,7 +166,8 @@ abstract class OperationContract extends ServerContract {
         CompletableFuture<Boolean> waiting = beginWaitingCommit(1);
         servers.eventually(() -> assertThat(executed(2).subtract(before).size()).isOne());
 
-        succeed(2, new Operation.ConfigureReplica(Acks.ON, false));
+        // only once: a MariaDB dump thread that ends just after its start can hang, and then blocks its successors
+        assertThat(run(2, new Operation.ConfigureReplica(Acks.ON, false))).isEqualTo(Outcome.ok(true));
 
         servers.eventually(() -> assertThat(servers.read(1).semiSyncClients()).isOne());
         assertThat(servers.hasWaitingCommit(1)).isTrue();

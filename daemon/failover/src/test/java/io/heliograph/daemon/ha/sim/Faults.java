@@ -341,13 +341,14 @@ final class Faults {
             sim.trace(master + " releases its commits");
             return master.isMariaDb() ? once(master::cancelCommits) : now(master::shutDown, () -> start(master));
         });
-        return () -> {
+        // the partition lasts for long enough that the master is replaced
+        return () -> sim.after(6_000, () -> {
             endRelease.run();
             if (random.nextInt(5) == 0) {
                 master.flushStatus();
             }
             heal.run();
-        };
+        });
     }
 
     /** Injects a fault after a delay, unless it has been ended by then. */

@@ -215,6 +215,7 @@ final class Safety {
                 .keySet()
                 .removeIf(each ->
                         each.isReceiverStarted() || each.hasFailedOnEqualIds()); // by a restart since the last tick
+        forgetUndoneStops();
         sim.check(
                 !startsReceiver || known.isDemoting() || !stoppedByOperator.containsKey(sim.servers.get(server)),
                 change + ", whose replication the operator has stopped");
@@ -551,7 +552,8 @@ final class Safety {
         }
     }
 
-    void tick() {
+    /** Forgets each stop that has ended, or that overlaps with a restart by the leader. */
+    private void forgetUndoneStops() {
         stoppedByOperator
                 .entrySet()
                 .removeIf(each -> each.getKey().isReceiverStarted()
@@ -561,6 +563,10 @@ final class Safety {
                                         .roles()
                                         .of(each.getKey().address())
                                         .startsReceiver()));
+    }
+
+    void tick() {
+        forgetUndoneStops();
         SimNode leader = sim.log.leader();
         for (SimServer server : sim.servers.all()) {
             if (leader == null

@@ -182,7 +182,9 @@ public final class RebuildCheck {
     GtidSet writtenSinceErasure() {
         ServerStatus status = recipient.server();
         boolean wasErased = roles.of(server).isIncomplete()
-                && status.originated().contains(status.executed())
+                // it can have replicated since, but never gets its own earlier transactions back
+                && (status.originated().contains(status.executed())
+                        || !status.ownMissingFrom(view.get(master).server()).isEmpty())
                 && facts(server)
                         .filter(each -> each.lastClone().state() == CopyFacts.LastClone.State.FAILED)
                         .isPresent();

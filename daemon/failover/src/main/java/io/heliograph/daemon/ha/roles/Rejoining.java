@@ -194,7 +194,7 @@ public final class Rejoining {
                 server,
                 new Operation.Repoint(
                         master,
-                        replica.errant(),
+                        replica.errant().union(Divergence.of(cluster, view).acceptedButUnlisted(server)),
                         replicaRole.acks(state, server),
                         state.of(server).startsReceiver(),
                         state.of(server).startsApplier()));

@@ -186,7 +186,11 @@ public final class Divergence {
             GtidSet recent = masterStatus.missingFromHistory(missing.intersection(ofOrigin));
             missing = missing.subtract(ofOrigin).union(unaccepted.isEmpty() ? recent : unaccepted);
         }
-        return missing.isEmpty() || !masterStatus.isWritable()
+        if (!masterStatus.isWritable()) {
+            // a candidate that has lost its own transactions will reuse their GTIDs, even if the log has accepted them
+            return missing.union(masterStatus.ownMissingFrom(status));
+        }
+        return missing.isEmpty()
                 ? missing
                 : missing.subtract(possiblyUnlistedByMaster(missing, server)).subtract(inRepairElsewhere(server));
     }
@@ -282,6 +286,15 @@ public final class Divergence {
             }
         }
         return held;
+    }
+
+    /** A server's accepted transactions that the master does not list, because it was restored from a backup. */
+    public GtidSet acceptedButUnlisted(HostPort server) {
+        GtidSet unlisted = view.get(server).server().retrieved().subtract(masterStatus.executed());
+        return unlisted.subtract(masterStatus.missingFromHistory(unlisted))
+                .intersection(view.servers().keySet().stream()
+                        .map(this::acceptedGtids)
+                        .reduce(GtidSet.NONE, GtidSet::union));
     }
 
     // ---- suspect GTIDs

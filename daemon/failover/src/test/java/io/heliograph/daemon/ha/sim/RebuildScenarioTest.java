@@ -839,4 +839,44 @@ class RebuildScenarioTest extends Scenario {
 
         expectMaster(db1);
     }
+
+    @Test
+    void when_an_old_master_is_forced_back_without_its_last_commit_then_a_rebuild_saves_that_commit() {
+        startWithDb2AsMaster(Setup.semiSync(MARIADB, 3).rebuild());
+        sim.operator.pause(null, HOUR);
+        db2.kill();
+        db1.truncate(3);
+        db1.restart(true);
+        List<SimServer.Transaction> lost = last.missingOn(db1);
+        sim.run(3_000);
+        heliograph("failover orders --force --candidate db1:3306");
+        expectMaster(db1, 30_000);
+        expectCompletion();
+        sim.run(2_000);
+
+        heliograph("rebuild orders db3:3306");
+        sim.expect("db3 is erased", 20_000, () -> sim.erasures.count() == 1);
+
+        assertThat(sim.erasures.areSaved(lost)).isTrue();
+    }
+
+    @Test
+    void when_a_half_cloned_server_is_written_to_and_then_replicates_then_the_next_rebuild_saves_that_write() {
+        start(Setup.asynchronous(MYSQL, 3).rebuild());
+        heliograph("switchover orders --candidate db2:3306");
+        expectMaster(db2);
+        expectCompletion();
+        heliograph("rebuild orders db1:3306");
+        sim.expect("db1 is erased", 20_000, () -> sim.erasures.count() == 1);
+        db1.writeAsAdmin(transaction -> {});
+        db1.restart(true);
+        sim.run(5_000);
+        List<SimServer.Transaction> unique = db1.missingOn(db2);
+        assertThat(unique).hasSize(1);
+
+        heliograph("rebuild orders db1:3306");
+        sim.expect("db1 is erased again", 20_000, () -> sim.erasures.count() == 2);
+
+        assertThat(sim.erasures.areSaved(unique)).isTrue();
+    }
 }

@@ -16,10 +16,12 @@ import org.jspecify.annotations.Nullable;
  * @param cooldownUntil end of the cooldown after the last automatic failover; 0 if there was none, or an operator
  *     acknowledged it
  * @param cooldownCause null without a cooldown
+ * @param lastFailoverAt when the last automatic failover replaced the master, even an acknowledged one; 0 for never
  */
-public record FailoverRestrictions(List<Pause> pauses, long cooldownUntil, @Nullable CooldownCause cooldownCause) {
+public record FailoverRestrictions(
+        List<Pause> pauses, long cooldownUntil, @Nullable CooldownCause cooldownCause, long lastFailoverAt) {
 
-    public static final FailoverRestrictions NONE = new FailoverRestrictions(List.of(), 0, null);
+    public static final FailoverRestrictions NONE = new FailoverRestrictions(List.of(), 0, null, 0);
 
     /**
      * A pause of automatic failover, or the maintenance of one server.
@@ -55,7 +57,8 @@ public record FailoverRestrictions(List<Pause> pauses, long cooldownUntil, @Null
                         .filter(each -> each.until() > now)
                         .toList(),
                 cooldownUntil,
-                cooldownCause);
+                cooldownCause,
+                lastFailoverAt);
     }
 
     /** Drops the maintenance of the servers that are no longer monitored. */
@@ -65,19 +68,24 @@ public record FailoverRestrictions(List<Pause> pauses, long cooldownUntil, @Null
                         .filter(each -> each.server() == null || monitored.contains(each.server()))
                         .toList(),
                 cooldownUntil,
-                cooldownCause);
+                cooldownCause,
+                lastFailoverAt);
     }
 
     public FailoverRestrictions withoutPauses() {
-        return new FailoverRestrictions(List.of(), cooldownUntil, cooldownCause);
+        return new FailoverRestrictions(List.of(), cooldownUntil, cooldownCause, lastFailoverAt);
     }
 
     public FailoverRestrictions withCooldown(long until, CooldownCause cause) {
-        return new FailoverRestrictions(pauses, until, cause);
+        return new FailoverRestrictions(pauses, until, cause, lastFailoverAt);
+    }
+
+    public FailoverRestrictions withFailoverAt(long time) {
+        return new FailoverRestrictions(pauses, cooldownUntil, cooldownCause, time);
     }
 
     public FailoverRestrictions withoutCooldown() {
-        return new FailoverRestrictions(pauses, 0, null);
+        return new FailoverRestrictions(pauses, 0, null, lastFailoverAt);
     }
 
     /**

@@ -25,4 +25,9 @@ public record Placement(Map<HostPort, String> dataCentres, List<HostPort> prefer
         String dataCentre = dataCentres.get(one);
         return dataCentre != null && dataCentre.equals(dataCentres.get(other));
     }
+
+    /** Whether both servers are in the same data centre, or the data centre of either is not declared. */
+    public boolean mayShareDataCentre(HostPort one, HostPort other) {
+        return !dataCentres.containsKey(one) || !dataCentres.containsKey(other) || isSameDataCentre(one, other);
+    }
 }

@@ -327,11 +327,12 @@ public record RoleState(long version, Protection protection, MasterState master,
 
     private static ServerState underNewMaster(ServerState server, HostPort old, HostPort promoted) {
         List<HostPort> sources = Stream.concat(
-                        server.formerSources().stream(), server.isInSemiSyncSet() ? Stream.of(old) : Stream.empty())
+                        server.formerSources().stream(), server.isInSetOrVanished() ? Stream.of(old) : Stream.empty())
                 .distinct()
                 .limit(Monitoring.MAX_SERVERS)
                 .toList();
-        return server.withNeedsPurged(false)
+        return (server.hasVanished() ? server.with(ServerState.Absence.NONE) : server)
+                .withNeedsPurged(false)
                 .with(server.noLossProof() instanceof NoLossProof.Refuted refuted ? refuted : NoLossProof.UNPROVEN)
                 .withRelayLog(RelayLog.EMPTY)
                 .inSemiSyncSet(

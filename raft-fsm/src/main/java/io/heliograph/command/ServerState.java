@@ -56,15 +56,25 @@ public record ServerState(
      * @param formerSources earlier masters from which it has not been repointed; sorted. It is in the semi-sync set
      *     again if one of them is promoted
      * @param startsWithAcks whether its last process started with ACKs on, so that the next process may, too
-     * @param isDeclaredStopped whether the operator has declared it stopped, and the leader has not reached it since
+     * @param wasIgnoredByFailover whether it had vanished at a failover, and has not been compared and repointed since
      */
-    public record UnseenAcks(List<HostPort> formerSources, boolean startsWithAcks, boolean isDeclaredStopped) {
+    public record UnseenAcks(
+            List<HostPort> formerSources, boolean startsWithAcks, Absence absence, boolean wasIgnoredByFailover) {
 
-        static final UnseenAcks NONE = new UnseenAcks(List.of(), false, false);
+        static final UnseenAcks NONE = new UnseenAcks(List.of(), false, Absence.NONE, false);
 
         public UnseenAcks {
             formerSources = Monitoring.sorted(formerSources);
         }
+    }
+
+    /** Why the leader does not wait for a replica that it cannot reach. */
+    public enum Absence {
+        NONE,
+        /** The operator has declared it stopped. */
+        DECLARED_STOPPED,
+        /** Neither the nodes nor the current master have heard from it, so it is assumed to send no ACKs. */
+        VANISHED
     }
 
     /** Whether the server is an old master that has not rejoined. */
@@ -137,8 +147,10 @@ public record ServerState(
          *
          * @param mayHaveKilledClients whether a fence may have begun, which raises the count of commits without an ACK
          * @param baseline that count while the new master still had all of this server's transactions; null if unknown
+         * @param hasIgnoredReplica whether the failover has assumed that a vanished replica sent no ACK
          */
-        record UntilFenced(boolean mayHaveKilledClients, @Nullable Long baseline) implements NoLossProof {
+        record UntilFenced(boolean mayHaveKilledClients, @Nullable Long baseline, boolean hasIgnoredReplica)
+                implements NoLossProof {
             @Override
             public LossFinding finding() {
                 return LossFinding.UNKNOWN;
@@ -159,7 +171,20 @@ public record ServerState(
         }
 
         /**
-         * The server has completed commits without an ACK, and has transactions that the cluster lacks.
+         * A replica may have extra transactions of a master that a lossless failover has replaced.
+         *
+         * @param coveredGtids those that an automatic rebuild may erase; empty while that master's finding is awaited
+         */
+        record Shared(HostPort oldMaster, String coveredGtids) implements NoLossProof {
+            @Override
+            public LossFinding finding() {
+                return LossFinding.UNKNOWN;
+            }
+        }
+
+        /**
+         * Commits have completed without the ACK of the semi-sync set, and the server has transactions that the cluster
+         * lacks.
          *
          * @param isReviewed whether the operator has run {@code heliograph acknowledge} since
          */
@@ -251,7 +276,24 @@ public record ServerState(
     }
 
     public boolean isDeclaredStopped() {
-        return unseenAcks.isDeclaredStopped;
+        return unseenAcks.absence == Absence.DECLARED_STOPPED;
+    }
+
+    public boolean hasVanished() {
+        return unseenAcks.absence == Absence.VANISHED;
+    }
+
+    public boolean wasIgnoredByFailover() {
+        return unseenAcks.wasIgnoredByFailover;
+    }
+
+    public boolean isInSetOrVanished() {
+        return isInSemiSyncSet() || hasVanished();
+    }
+
+    /** Whether the operator's declaration that it is stopped would change anything. */
+    public boolean awaitsDeclaration() {
+        return isInSetOrVanished() && !isDeclaredStopped();
     }
 
     /** A replica that enters the set is verified, because it has acknowledged nothing yet. */
@@ -270,15 +312,19 @@ public record ServerState(
     }
 
     public ServerState withFormerSources(List<HostPort> sources) {
-        return with(new UnseenAcks(sources, startsWithAcks(), isDeclaredStopped()));
+        return with(new UnseenAcks(sources, startsWithAcks(), unseenAcks.absence, wasIgnoredByFailover()));
     }
 
     public ServerState withStartsWithAcks(boolean starts) {
-        return with(new UnseenAcks(formerSources(), starts, isDeclaredStopped()));
+        return with(new UnseenAcks(formerSources(), starts, unseenAcks.absence, wasIgnoredByFailover()));
     }
 
-    public ServerState withDeclaredStopped(boolean isDeclared) {
-        return with(new UnseenAcks(formerSources(), startsWithAcks(), isDeclared));
+    public ServerState withIgnoredByFailover(boolean wasIgnored) {
+        return with(new UnseenAcks(formerSources(), startsWithAcks(), unseenAcks.absence, wasIgnored));
+    }
+
+    public ServerState with(Absence next) {
+        return with(new UnseenAcks(formerSources(), startsWithAcks(), next, wasIgnoredByFailover()));
     }
 
     /** Forgets all about its ACKs. Only a replaced master keeps its process, for the fence. */

@@ -114,15 +114,16 @@ final class ClusterCommands {
         if (policy.isLossless() != cluster.policy().isLossless()) {
             roles = roles.withMasterState(its -> its.withSemiSyncLeftOn(!policy.isLossless()));
         }
-        if (policy.semiSync().requiredAcks() != cluster.policy().semiSync().requiredAcks()) {
-            return roles.withUnverifiedSet(semiSyncReplicas(policy, cluster));
+        if (policy.ackWait().requiredAcks() != cluster.policy().ackWait().requiredAcks()) {
+            return roles.withUnverifiedSet(possibleAckSenders(next, cluster));
         }
         return roles;
     }
 
-    static List<HostPort> semiSyncReplicas(FailoverPolicy policy, RegisteredCluster cluster) {
-        return policy.semiSync().servers().stream()
-                .filter(server -> !server.equals(cluster.master().address()))
+    static List<HostPort> possibleAckSenders(ClusterSettings settings, RegisteredCluster cluster) {
+        return settings.servers().stream()
+                .filter(server -> settings.policy().isLossless()
+                        && !server.equals(cluster.master().address()))
                 .toList();
     }
 

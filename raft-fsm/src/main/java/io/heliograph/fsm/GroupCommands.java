@@ -78,8 +78,8 @@ final class GroupCommands {
             RoleState kept =
                     hasAutomatic ? each.roles().restored() : each.roles().restoredFacts();
             Monitoring unverified = each.monitoring()
-                    .map(monitoring -> monitoring.withRoles(
-                            kept.withUnverifiedSet(ClusterCommands.semiSyncReplicas(each.policy(), each))))
+                    .map(monitoring -> monitoring.withRoles(kept.withUnverifiedSet(
+                            ClusterCommands.possibleAckSenders(each.settings().orElseThrow(), each))))
                     .orElse(null);
             next.clusters().put(each.withReparent(null).withMonitoring(unverified));
             next.desired().inherited.put(each.head(), each.revision());

@@ -100,7 +100,7 @@ public record RegisteredCluster(
      * unless it is lossless.
      */
     public SemiSync semiSync() {
-        SemiSync wanted = policy().semiSync();
+        FailoverPolicy.AckWait wanted = policy().ackWait();
         return !policy().isLossless()
                 ? SemiSync.NONE
                 : new SemiSync(

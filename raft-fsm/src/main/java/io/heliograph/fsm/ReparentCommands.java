@@ -152,7 +152,10 @@ final class ReparentCommands {
                 return new Refused.ClusterChanged(set.alias());
             }
             cluster = startCooldown(
-                    cluster, set.decidedAt(), command.cooldownMillis(), new CooldownCause(next.from(), null));
+                    cluster.withRestrictions(cluster.restrictions().withFailoverAt(set.decidedAt())),
+                    set.decidedAt(),
+                    command.cooldownMillis(),
+                    new CooldownCause(next.from(), null));
         }
         Step published =
                 Step.of(set.decidedAt(), Step.Event.MASTER_PUBLISHED, next.to().toString());

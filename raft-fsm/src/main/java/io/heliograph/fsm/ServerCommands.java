@@ -123,10 +123,9 @@ final class ServerCommands {
         return ClusterCommands.updateMonitored(
                 now,
                 command.alias(),
-                cluster -> cluster.roles().of(command.server()).isInSemiSyncSet()
-                                && !cluster.roles().of(command.server()).isDeclaredStopped()
-                        ? cluster.withRoles(
-                                cluster.roles().with(command.server(), its -> its.withDeclaredStopped(true)))
+                cluster -> cluster.roles().of(command.server()).awaitsDeclaration()
+                        ? cluster.withRoles(cluster.roles()
+                                .with(command.server(), its -> its.with(ServerState.Absence.DECLARED_STOPPED)))
                         : cluster);
     }
 

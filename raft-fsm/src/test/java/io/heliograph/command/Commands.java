@@ -96,7 +96,8 @@ final class Commands {
                             new ServerState.Identity("1", "0-1:1-4", "1700000000"),
                             new Verdict.Diverged(Verdict.Cause.RESTORED_GROUP, "0-2:5-7"),
                             new SemiSyncRole.Inside(false, new RelayLog(2, -293, 1)),
-                            new ServerState.UnseenAcks(List.of(IPV6.address()), true, false),
+                            new ServerState.UnseenAcks(
+                                    List.of(IPV6.address()), true, ServerState.Absence.VANISHED, true),
                             Replacement.FENCED,
                             new ServerState.PendingWork(ServerState.Rejoin.NEEDS_PURGED, true, false, true),
                             new ServerState.Data(
@@ -116,7 +117,7 @@ final class Commands {
                     ServerState.INITIAL
                             .with(new Verdict.Unchecked("0-2:5-7"))
                             .with(Replacement.UNFENCED)
-                            .with(new NoLossProof.UntilFenced(true, 7L))
+                            .with(new NoLossProof.UntilFenced(true, 7L, true))
                             .withIncomplete(true)
                             .rejoining()));
 
@@ -202,7 +203,8 @@ final class Commands {
                 servers,
                 new FailoverPolicy(
                         FailoverPolicy.Mode.values()[Math.floorMod(number + 1, 2)],
-                        new SemiSync(servers, servers.size(), number),
+                        new FailoverPolicy.AckWait(servers.size(), number),
+                        servers.size() % 3 == 2 ? null : AcksFrom.values()[servers.size() % 3],
                         number % 2 == 0,
                         number,
                         servers,
@@ -536,8 +538,9 @@ final class Commands {
                 Arbitraries.of(Verdict.Cause.values()).map(cause -> new Verdict.Diverged(cause, "a:3-4")));
         Arbitrary<NoLossProof> proofs = Arbitraries.of(
                 NoLossProof.UNPROVEN,
-                new NoLossProof.UntilFenced(false, null),
-                new NoLossProof.UntilFenced(true, 7L),
+                new NoLossProof.UntilFenced(false, null, false),
+                new NoLossProof.Shared(IPV4.address(), "0-1:1-7"),
+                new NoLossProof.UntilFenced(true, 7L, true),
                 new NoLossProof.Fenced("a:1-9", false),
                 new NoLossProof.Refuted(false),
                 new NoLossProof.Refuted(true));
@@ -555,7 +558,8 @@ final class Commands {
                         .inSemiSyncSet(bits.get(0))
                         .withVerified(bits.get(1))
                         .withStartsWithAcks(bits.get(2))
-                        .withDeclaredStopped(bits.get(3))
+                        .with(ServerState.Absence.values()[bits.get(3) ? (bits.get(0) ? 2 : 1) : 0])
+                        .withIgnoredByFailover(bits.get(1))
                         .withRejoin(bits.get(4))
                         .withNeedsPurged(bits.get(5))
                         .withStartsReceiver(bits.get(6))

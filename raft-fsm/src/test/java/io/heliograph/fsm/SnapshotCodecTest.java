@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.heliograph.command.AccessToken;
+import io.heliograph.command.AcksFrom;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
@@ -79,11 +80,12 @@ class SnapshotCodecTest {
         SemiSync semiSync = new SemiSync(List.of(replica), 1, 10_000);
         FailoverPolicy policy = new FailoverPolicy(
                 FailoverPolicy.Mode.AUTOMATIC,
-                semiSync,
+                new FailoverPolicy.AckWait(1, 10_000),
+                AcksFrom.OTHER_DATA_CENTRE,
                 true,
                 5_000,
                 List.of(from),
-                new FailoverPolicy.Timing(30_000, 45_000, 600_000),
+                new FailoverPolicy.Timing(30_000, 45_000, 600_000L),
                 true);
         Placement placement = new Placement(Map.of(replica, "dc2", from, "dc1"), List.of(replica), true);
         m.done(m.configure(

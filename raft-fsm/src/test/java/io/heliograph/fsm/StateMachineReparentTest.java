@@ -21,7 +21,6 @@ import io.heliograph.command.Reparent.Kind;
 import io.heliograph.command.Reparent.Phase;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.RoleState.Protection;
-import io.heliograph.command.SemiSync;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
 import io.heliograph.fsm.CommandResult.Reason;
@@ -84,7 +83,7 @@ class StateMachineReparentTest {
                 roles,
                 hasOldMasterReturned,
                 List.of(),
-                cluster().policy().timing().cooldownMillis(),
+                cluster().policy().timing().cooldownAfterFailoverMillis(false, 0),
                 null);
     }
 
@@ -110,7 +109,7 @@ class StateMachineReparentTest {
     }
 
     private void enableAutomaticFailover() {
-        FailoverPolicy policy = FailoverPolicy.lossless(new SemiSync(List.of(DB1, DB2), 1, 9), List.of());
+        FailoverPolicy policy = FailoverPolicy.lossless(new FailoverPolicy.AckWait(1, 9), List.of());
         m.done(m.configure("orders", cluster().settings().orElseThrow().withPolicy(policy)));
         setRoles(cluster().roles().with(Protection.PROTECTED));
     }
@@ -337,7 +336,7 @@ class StateMachineReparentTest {
                 cluster().roles(),
                 false,
                 List.of(new Step(1100, Step.Type.CANDIDATE_CHOSEN, "")),
-                cluster().policy().timing().cooldownMillis(),
+                cluster().policy().timing().cooldownAfterFailoverMillis(false, 0),
                 null));
         advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));
         advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));
@@ -653,7 +652,7 @@ class StateMachineReparentTest {
     void when_a_failover_is_automatic_then_only_an_acknowledgement_ends_its_cooldown() {
         ClusterSettings manual = cluster().settings().orElseThrow();
         ClusterSettings automatic =
-                manual.withPolicy(FailoverPolicy.lossless(new SemiSync(List.of(DB1, DB2), 1, 9), List.of()));
+                manual.withPolicy(FailoverPolicy.lossless(new FailoverPolicy.AckWait(1, 9), List.of()));
         enableAutomaticFailover();
         m.done(new BeginReparent("orders", cluster().revision().value(), reparent(Kind.AUTOMATIC_FAILOVER), 5));
         promote(reparent().id(), "db1:3306");

@@ -7,7 +7,6 @@ import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Rebuild;
-import io.heliograph.command.SemiSync;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
 import io.heliograph.net.HostPort;
@@ -31,7 +30,7 @@ class StateMachineServersTest {
         m.done(m.configure(
                 "orders",
                 new ClusterSettings(Monitoring.Kind.MYSQL, servers)
-                        .withPolicy(FailoverPolicy.lossless(new SemiSync(servers, 1, 1_000), List.of()))));
+                        .withPolicy(FailoverPolicy.lossless(new FailoverPolicy.AckWait(1, 1_000), List.of()))));
     }
 
     private RegisteredCluster cluster() {

@@ -3,12 +3,12 @@ package io.heliograph.daemon.admin;
 import static java.util.Objects.requireNonNullElse;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import io.heliograph.command.AcksFrom;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverPolicy.Timing;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
-import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.json.InvalidField;
 import io.heliograph.daemon.masters.Decision;
@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +38,7 @@ public record ClusterOptions(
         @Nullable Boolean autoFailover,
         @Nullable Boolean autoRebuild,
         @Nullable Boolean strict,
+        @Nullable String acksFrom,
         @Nullable String maxDataLoss,
         @Nullable String failoverDelay,
         @Nullable String stallTimeout,
@@ -46,6 +48,8 @@ public record ClusterOptions(
         @Nullable Boolean sameDcOnly) {
 
     static final ClusterOptions NONE = ofServers(null, null);
+
+    private static final String DEFAULT = "default";
 
     /** The nodes probe about once a second, and need a few probes to declare a master dead. */
     private static final Duration MIN_DATA_LOSS = Duration.ofSeconds(3);
@@ -60,7 +64,7 @@ public record ClusterOptions(
 
     /** Only the options that describe the servers. */
     static ClusterOptions ofServers(@Nullable String kind, @Nullable Map<HostPort, @Nullable String> dataCentres) {
-        return new ClusterOptions(kind, dataCentres, null, null, null, null, null, null, null, null, null, null);
+        return new ClusterOptions(kind, dataCentres, null, null, null, null, null, null, null, null, null, null, null);
     }
 
     /** Every option, also those that have their default. */
@@ -76,10 +80,11 @@ public record ClusterOptions(
                 policy.isAutomatic(),
                 policy.isAutoRebuild(),
                 policy.isStrict(),
+                policy.acksFrom() == null ? DEFAULT : policy.acksFrom().text(),
                 Durations.text(Duration.ofMillis(policy.maxDataLossMillis())),
                 Durations.shortText(policy.timing().delayMillis()),
                 Durations.shortText(policy.timing().stallTimeoutMillis()),
-                Durations.shortText(policy.timing().cooldownMillis()),
+                cooldownText(policy.timing()),
                 policy.noPromote(),
                 settings.placement().preferred(),
                 settings.placement().isSameDcOnly());
@@ -94,6 +99,7 @@ public record ClusterOptions(
                 unlessEqual(all.autoFailover(), defaults.autoFailover()),
                 unlessEqual(all.autoRebuild(), defaults.autoRebuild()),
                 unlessEqual(all.strict(), defaults.strict()),
+                unlessEqual(all.acksFrom(), defaults.acksFrom()),
                 unlessEqual(all.maxDataLoss(), defaults.maxDataLoss()),
                 unlessEqual(all.failoverDelay(), defaults.failoverDelay()),
                 unlessEqual(all.stallTimeout(), defaults.stallTimeout()),
@@ -144,7 +150,7 @@ public record ClusterOptions(
             return Decision.invalid(
                     "--auto-rebuild cannot be combined with a maximum data loss, because it would erase acknowledged writes; add --no-auto-rebuild or --max-data-loss none");
         }
-        Placement placement = placement(current == null ? Placement.NONE : current.placement(), servers);
+        Placement placement = placement(current == null ? Placement.NONE : current.placement(), servers, policy);
         return Decision.of(new ClusterSettings(nextKind, servers, policy, placement));
     }
 
@@ -154,7 +160,8 @@ public record ClusterOptions(
                 .orElse(current.mode());
         return new FailoverPolicy(
                 mode,
-                mode == FailoverPolicy.Mode.AUTOMATIC ? current.semiSync() : SemiSync.NONE,
+                mode == FailoverPolicy.Mode.AUTOMATIC ? current.ackWait() : FailoverPolicy.AckWait.NONE,
+                acksFrom == null ? current.acksFrom() : parseAcksFrom(acksFrom),
                 requireNonNullElse(strict, current.isStrict()),
                 Optional.ofNullable(maxDataLoss)
                         .map(ClusterOptions::maxDataLossMillis)
@@ -165,6 +172,21 @@ public record ClusterOptions(
                 requireNonNullElse(autoRebuild, current.isAutoRebuild() && mode == FailoverPolicy.Mode.AUTOMATIC));
     }
 
+    private static @Nullable AcksFrom parseAcksFrom(String text) {
+        return text.equals(DEFAULT)
+                ? null
+                : Stream.of(AcksFrom.values())
+                        .filter(each -> each.text().equals(text))
+                        .findFirst()
+                        .orElseThrow(() ->
+                                new InvalidField("acksFrom", "should be other-data-centre or any, not '" + text + "'"));
+    }
+
+    /** A time such as {@code 10m}, or {@code default}. */
+    public static String cooldownText(Timing timing) {
+        return timing.cooldownMillis() == null ? DEFAULT : Durations.shortText(timing.cooldownMillis());
+    }
+
     private Timing timing(Timing current) {
         long delay = Timing.DEFAULT.delayMillis();
         long stall = Timing.DEFAULT.stallTimeoutMillis();
@@ -173,14 +195,15 @@ public record ClusterOptions(
                         .orElse(current.delayMillis()),
                 millis("stallTimeout", stallTimeout, stall, stall, MAX_FAILOVER_DELAY)
                         .orElse(current.stallTimeoutMillis()),
-                millis("cooldown", cooldown, Timing.DEFAULT.cooldownMillis(), 0, MAX_COOLDOWN)
-                        .orElse(current.cooldownMillis()));
+                DEFAULT.equals(cooldown)
+                        ? null
+                        : millis("cooldown", cooldown, 0, 0, MAX_COOLDOWN).orElse(current.cooldownMillis()));
     }
 
     /** The time in a field, which may also be {@code default}; empty if the field is absent. */
     private static Optional<Long> millis(String field, @Nullable String given, long byDefault, long min, Duration max) {
         return Optional.ofNullable(given)
-                .map(text -> text.equals("default")
+                .map(text -> text.equals(DEFAULT)
                         ? byDefault
                         : Durations.parse(text)
                                 .map(Duration::toMillis)
@@ -220,18 +243,18 @@ public record ClusterOptions(
         }
     }
 
-    private Placement placement(Placement current, List<HostPort> servers) {
+    private Placement placement(Placement current, List<HostPort> servers, FailoverPolicy policy) {
         Map<HostPort, String> merged = mergeDataCentres(current.dataCentres(), servers);
         boolean isSameDcOnly = requireNonNullElse(sameDcOnly, current.isSameDcOnly());
         List<String> undeclared = servers.stream()
                 .filter(server -> !merged.containsKey(server))
                 .map(HostPort::toString)
                 .toList();
-        if (isSameDcOnly && !undeclared.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "--same-dc-only needs the data centre of every server, but none is declared for "
-                            + String.join(", ", undeclared) + "; add, for example, --server " + undeclared.get(0)
-                            + "@dc1");
+        if ((isSameDcOnly || policy.acksFrom() == AcksFrom.OTHER_DATA_CENTRE) && !undeclared.isEmpty()) {
+            throw new IllegalArgumentException((isSameDcOnly ? "--same-dc-only" : "--acks-from other-data-centre")
+                    + " needs the data centre of every server, but none is declared for "
+                    + String.join(", ", undeclared) + "; add, for example, --server " + undeclared.get(0)
+                    + "@dc1");
         }
         return new Placement(merged, serverList("prefer", prefer, current.preferred(), servers), isSameDcOnly);
     }

@@ -10,6 +10,7 @@ import io.heliograph.daemon.ha.explain.SetupText;
 import io.heliograph.daemon.ha.model.Checklist;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.roles.SetupCheck;
 import io.heliograph.daemon.ha.runtime.Doctor;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
@@ -202,6 +203,7 @@ public record ClusterSetup(
                 && current.kind() == next.kind()
                 && current.servers().equals(next.servers());
         boolean isVerified = hasSameServers
+                && !SetupCheck.lacksChoiceOfAcks(next)
                 && cluster.policy()
                         .withTiming(next.policy().timing())
                         .withStrict(next.policy().isStrict())

@@ -9,7 +9,6 @@ import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.RoleState;
-import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.masters.Decision;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.fsm.RegisteredCluster;
@@ -87,7 +86,8 @@ public record Declaration(@Nullable List<HostPort> servers, @JsonUnwrapped Clust
                         RoleState.NONE),
                 new FailoverPolicy(
                         FailoverPolicy.Mode.MANUAL,
-                        SemiSync.NONE,
+                        FailoverPolicy.AckWait.NONE,
+                        wanted.acksFrom(),
                         wanted.isStrict(),
                         wanted.maxDataLossMillis(),
                         wanted.noPromote(),

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.admin;
 
+import io.heliograph.command.AcksFrom;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
@@ -99,8 +100,17 @@ public record Declarations(
                         && declared.policy().isAutomatic()
                         && !declared.policy().isAsynchronous()
                         && !wasLossless
-                ? List.of(SetupText.commitCost(master, declared.servers(), 1, declared.placement()))
+                ? List.of(SetupText.commitCost(master, likelyAckSenders(master, declared), 1, declared.placement()))
                 : List.of();
+    }
+
+    private static List<HostPort> likelyAckSenders(HostPort master, ClusterSettings declared) {
+        List<HostPort> distant = declared.servers().stream()
+                .filter(server -> !declared.placement().isSameDataCentre(master, server))
+                .toList();
+        return declared.policy().acksFrom() == AcksFrom.OTHER_DATA_CENTRE && !distant.isEmpty()
+                ? distant
+                : declared.servers();
     }
 
     /** Whether the cluster has a pause of its own, or a server in maintenance. */

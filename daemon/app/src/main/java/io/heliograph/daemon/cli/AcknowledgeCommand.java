@@ -9,7 +9,7 @@ import picocli.CommandLine.Parameters;
         name = "acknowledge",
         description = {
             "End the cooldown that follows an automatic failover, and the problems publish-rejected and lost-writes.",
-            "During the cooldown, which lasts an hour by default, the cluster does not fail over"
+            "During the cooldown, which lasts up to an hour by default, the cluster does not fail over"
                     + " automatically again. If the master is dead and nothing else blocks its failover, this"
                     + " command starts that failover at once."
         },

@@ -66,10 +66,20 @@ final class ClusterConfigureCommand extends WriteCommand {
             names = "--auto-rebuild",
             negatable = true,
             description = "After a lossless failover, erase and rebuild the old master if it cannot rejoin as a"
-                    + " replica (beta). This needs hooks.pre-rebuild. It is off by default, and"
+                    + " replica (beta). The same applies to a replica that has its extra transactions."
+                    + " This needs hooks.pre-rebuild. It is off by default, and"
                     + " --no-auto-failover also turns it off.")
     @Nullable
     Boolean autoRebuild;
+
+    @Option(
+            names = "--acks-from",
+            paramLabel = "other-data-centre|any",
+            description = "Which replicas send semi-sync ACKs. With other-data-centre, each commit waits for a distant"
+                    + " round trip. With any, the loss of a data centre that has the master and a replica gets no automatic"
+                    + " failover. Required if some of the servers share a data centre, and others do not.")
+    @Nullable
+    String acksFrom;
 
     @Option(
             names = "--strict",
@@ -111,7 +121,7 @@ final class ClusterConfigureCommand extends WriteCommand {
             names = "--cooldown",
             paramLabel = "TIME|default",
             description = "How long to block further automatic failovers after one has happened, from 0s to 30d."
-                    + " Default: 1h.")
+                    + " Default: 5m after a lossless failover; 1h after any other, or after the second in an hour.")
     @Nullable
     String cooldown;
 
@@ -160,6 +170,7 @@ final class ClusterConfigureCommand extends WriteCommand {
                 .put("autoFailover", autoFailover)
                 .put("autoRebuild", autoRebuild)
                 .put("strict", strict)
+                .put("acksFrom", acksFrom)
                 .put("maxDataLoss", RequestBody.NONE.equals(maxDataLoss) ? "0s" : maxDataLoss)
                 .put("failoverDelay", failoverDelay)
                 .put("stallTimeout", stallTimeout)

@@ -57,7 +57,12 @@ final class ClusterText {
                 stallTimeoutLabel(monitoring),
                 monitoring.path("stallTimeout"),
                 Timing.DEFAULT.stallTimeoutMillis());
-        addTime(lines, "cooldown: ", monitoring.path("cooldown"), Timing.DEFAULT.cooldownMillis());
+        if (!monitoring.path("cooldown").asText("default").equals("default")) {
+            lines.add("cooldown: " + monitoring.path("cooldown").asText());
+        }
+        if (monitoring.hasNonNull("acksFrom")) {
+            lines.add("ACKs from: " + monitoring.path("acksFrom").asText());
+        }
         addList(lines, "semi-sync set: ", monitoring.path("semiSyncSet"));
         addList(lines, "waiting to rejoin: ", monitoring.path("rejoining"));
         addList(lines, "preferred candidates: ", monitoring.path("prefer"));

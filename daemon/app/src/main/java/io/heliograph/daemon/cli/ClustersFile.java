@@ -112,7 +112,7 @@ final class ClustersFile {
                 : standIn(addresses.stream()
                         .limit(Monitoring.MAX_SERVERS - STAND_INS.size())
                         .toList());
-        for (String field : List.of("kind", "maxDataLoss", "failoverDelay", "stallTimeout", "cooldown")) {
+        for (String field : List.of("kind", "acksFrom", "maxDataLoss", "failoverDelay", "stallTimeout", "cooldown")) {
             block.text(key(field))
                     .map(text -> text.equals(RequestBody.NONE)
                                     && List.of("maxDataLoss", "cooldown").contains(field)

@@ -7,7 +7,6 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.auth.Tokens;
 import io.heliograph.daemon.db.client.FakeDatabase;
@@ -246,7 +245,7 @@ class ApplyCommandTest {
         done(
                 "cluster configure orders --cooldown 5m --failover-delay 5s --max-data-loss 9s --prefer db2:3306 --no-promote db1:3306");
         RegisteredCluster before = orders();
-        String file = "orders: {servers: [db4:3306, db2:3306, db1:3306@a], kind: mariadb, cooldown: 60m}";
+        String file = "orders: {servers: [db4:3306, db2:3306, db1:3306@a], kind: mariadb, stall-timeout: 3000ms}";
 
         apply(file, "--dry-run")
                 .expectDone(
@@ -271,7 +270,7 @@ class ApplyCommandTest {
     @Test
     void when_a_cluster_is_changed_then_its_master_restrictions_and_identities_stay() {
         addOrders();
-        node.setPolicy(FailoverPolicy.lossless(new SemiSync(List.of(DB1, DB2), 1, 1), List.of()));
+        node.setPolicy(FailoverPolicy.lossless(new FailoverPolicy.AckWait(1, 1), List.of()));
         done("publish orders db2:3306");
         node.commit(new Command.SetKnown(
                 "orders", orders().revision().value(), List.of(new KnownServer(DB1, "run", 1, 0, "0-1-1", ""))));
@@ -314,7 +313,7 @@ class ApplyCommandTest {
     void when_lossless_automatic_failover_is_turned_off_then_a_warning_says_that_commits_can_block() {
         addOrders();
         for (String file : List.of("orders: {" + SERVERS + "}", "orders: {}")) {
-            node.setPolicy(FailoverPolicy.lossless(new SemiSync(List.of(DB1, DB2), 1, 1), List.of()));
+            node.setPolicy(FailoverPolicy.lossless(new FailoverPolicy.AckWait(1, 1), List.of()));
 
             assertThat(apply(file).err()).contains("still waits for semi-sync ACKs");
         }
@@ -619,7 +618,7 @@ class ApplyCommandTest {
                 () -> apply("orders: {}").err());
         for (Supplier<String> way : ways) {
             addOrders();
-            node.setPolicy(FailoverPolicy.lossless(new SemiSync(List.of(DB1, DB2), 1, 1), List.of()));
+            node.setPolicy(FailoverPolicy.lossless(new FailoverPolicy.AckWait(1, 1), List.of()));
 
             assertThat(way.get())
                     .contains("rpl_semi_sync_master_enabled = 0", "the replicas keep their semi-sync ACKs");

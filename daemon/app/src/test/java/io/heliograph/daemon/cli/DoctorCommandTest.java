@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
-import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.TestNode;
@@ -305,9 +304,7 @@ class DoctorCommandTest {
                 .contains("sync_binlog")
                 .doesNotContain("init_rpl_role");
 
-        node.setPolicy(FailoverPolicy.lossless(
-                new SemiSync(all().stream().map(FakeDatabase::address).toList(), 1, ServerStatus.DAY_MILLIS),
-                List.of()));
+        node.setPolicy(FailoverPolicy.lossless(new FailoverPolicy.AckWait(1, ServerStatus.DAY_MILLIS), List.of()));
         assertThat(run("generate option-file orders").out())
                 .contains("innodb_flush_log_at_trx_commit = 1")
                 .doesNotContain("init_rpl_role");
@@ -350,11 +347,8 @@ class DoctorCommandTest {
     }
 
     @Test
-    void when_a_replica_is_down_then_the_advice_is_to_start_it_and_not_to_accept_data_loss() {
-        add();
-        three.down();
-        assertThat(run("doctor orders").out())
-                .contains("start or repair " + three.address())
+    void when_the_replicas_are_down_then_the_advice_is_to_start_one_and_not_to_accept_data_loss() {
+        add(); two.down(); three.down(); assertThat(run("doctor orders").out()).contains("start or repair ")
                 .doesNotContain("--max-data-loss");
     }
 

@@ -112,6 +112,12 @@ public sealed interface Operation<T> {
     /** Sets whether the commits of a master wait for semi-sync ACKs. */
     record SetSemiSync(boolean isEnabled) implements Operation<Boolean> {}
 
+    /**
+     * Kills the thread with which a master sends its binary log to a replica. Returns false, and kills nothing, unless
+     * exactly one such thread has the host of that replica, and none of the other replicas has that host.
+     */
+    record KillDumpThread(HostPort replica, List<HostPort> otherReplicas) implements Operation<Boolean> {}
+
     /** Commits a transaction that changes no data, and returns the server's GTID set after it. */
     record WriteMarker() implements Operation<GtidSet> {}
 

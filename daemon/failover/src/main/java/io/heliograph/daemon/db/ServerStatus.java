@@ -533,7 +533,10 @@ public record ServerStatus(
                 && settings.containsKey(semiSyncVariable(false, "enabled"));
     }
 
-    /** Whether it is configured to send semi-sync ACKs to its source. */
+    /** Whether its settings let it send ACKs, and pass on what it acknowledges. An applier error is no setting. */
+public boolean isFitForAcks() { return supportsSemiSync() && !isDelayed() && (isPromotable() || hasApplierError()); }
+
+/** Whether it is configured to send semi-sync ACKs to its source. */
     public boolean isSemiSyncReplica() {
         return isOn(settings.get(semiSyncVariable(false, "enabled")));
     }

@@ -9,6 +9,7 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.ServerState;
+import io.heliograph.daemon.admin.ClusterOptions;
 import io.heliograph.daemon.admin.Declaration;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition.Severity;
@@ -78,6 +79,7 @@ public record ClusterJson(LocalNode node, LiveController controller, HealthColle
             boolean autoFailover,
             boolean autoRebuild,
             boolean strict,
+            @Nullable String acksFrom,
             @Nullable String maxDataLoss,
             String failoverDelay,
             String stallTimeout,
@@ -161,10 +163,11 @@ public record ClusterJson(LocalNode node, LiveController controller, HealthColle
                 policy.isAutomatic(),
                 policy.isAutoRebuild(),
                 policy.isStrict(),
+                policy.acksFrom() == null ? null : policy.acksFrom().text(),
                 policy.maxDataLossMillis() == 0 ? null : Durations.text(Duration.ofMillis(policy.maxDataLossMillis())),
                 Durations.shortText(policy.timing().delayMillis()),
                 Durations.shortText(policy.timing().stallTimeoutMillis()),
-                Durations.shortText(policy.timing().cooldownMillis()),
+                ClusterOptions.cooldownText(policy.timing()),
                 policy.noPromote(),
                 settings.placement().preferred(),
                 settings.placement().isSameDcOnly(),

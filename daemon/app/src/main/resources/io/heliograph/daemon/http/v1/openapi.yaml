@@ -151,11 +151,12 @@ paths:
                 maxDataLoss: { type: string, example: "5s", description: "With asynchronous replication, an automatic failover promotes a replica only if it lacked at most this period when the master was last seen, from 3s to 50s. A master that is only cut off loses more, until it is fenced. none or 0s: semi-sync must prove that none is lost." }
                 failoverDelay: { type: string, example: "30s", description: "How long the master must be dead before an automatic failover, from 1400ms to 10m. default: 1400ms." }
                 stallTimeout: { type: string, example: "10s", description: "How long a master that hangs or is cut off may be silent before an automatic failover, from 3s to 10m. default: 3s. A longer failoverDelay takes its place." }
-                cooldown: { type: string, example: "10m", description: "How long an automatic failover blocks the next one, from 0s to 30d. default: 1h. A running cooldown keeps its end." }
+                cooldown: { type: string, example: "10m", description: "How long an automatic failover blocks the next one, from 0s to 30d. default: 5m after a lossless failover; 1h after any other, or after the second in an hour. A running cooldown keeps its end." }
                 noPromote: { description: "Servers that are never promoted; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
                 prefer: { description: "Servers to promote before others, the best first; replaces the list.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
-                autoRebuild: { type: boolean, description: "Rebuild a master that a lossless failover has replaced, if it cannot rejoin. Needs autoFailover without maxDataLoss, and hooks.pre-rebuild. Off by default, and once autoFailover is turned off." }
+                autoRebuild: { type: boolean, description: "Rebuild a master that a lossless failover has replaced, if it cannot rejoin, and any replica that has its extra transactions. Needs autoFailover without maxDataLoss, and hooks.pre-rebuild. Off by default, and once autoFailover is turned off." }
                 strict: { type: boolean, description: "Block writes while no replica can send a semi-sync ACK, instead of letting the master commit alone after five seconds." }
+                acksFrom: { enum: [other-data-centre, any, default], description: "Which replicas send semi-sync ACKs. Lossless automatic failover requires the choice if some servers share a data centre, and others do not. default withdraws the choice." }
                 sameDcOnly: { type: boolean, description: "An automatic failover stays in the master's data centre. Needs the data centre of every server." }
                 force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
               additionalProperties: false
@@ -200,6 +201,7 @@ paths:
                 prefer: *servers
                 autoRebuild: { type: boolean }
                 strict: { type: boolean }
+                acksFrom: { type: string }
                 sameDcOnly: { type: boolean }
                 force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
                 dryRun: { type: boolean, description: "Change nothing. Does not check whether automatic failover would work." }
@@ -1061,6 +1063,7 @@ components:
         autoFailover: { const: true }
         autoRebuild: { const: true }
         strict: { const: true }
+        acksFrom: { type: string }
         maxDataLoss: { type: string }
         failoverDelay: { type: string }
         stallTimeout: { type: string }
@@ -1144,13 +1147,14 @@ components:
         autoFailover: { type: boolean }
         autoRebuild: { type: boolean }
         strict: { type: boolean }
+        acksFrom: { description: "other-data-centre or any; null if the operator has not chosen.", type: [string, "null"] }
         protected: { description: "Whether the semi-sync set has every acknowledged write, so that an automatic failover may rely on it; null without lossless automatic failover.", type: [boolean, "null"] }
         semiSyncSet: { description: The replicas that may send semi-sync ACKs., type: array, items: { $ref: "#/components/schemas/HostPort" } }
         rejoining: { description: "Servers that the leader repoints to the master as soon as it can, such as a dead old master.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
         maxDataLoss: { description: "A time such as 5s; null if no acknowledged write may be lost.", type: [string, "null"] }
         failoverDelay: { type: string, example: "1400ms" }
         stallTimeout: { type: string, example: "3s" }
-        cooldown: { type: string, example: "1h" }
+        cooldown: { type: string, description: "A time, or default.", example: "1h" }
         noPromote: *servers
         prefer: *servers
         sameDcOnly: { type: boolean }
@@ -1159,7 +1163,7 @@ components:
         maintenance:
           type: array
           items: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" }, until: { type: string, format: date-time }, reason: { type: string } }, required: [server, until, reason], additionalProperties: false }
-      required: [kind, servers, dataCentres, autoFailover, autoRebuild, strict, protected, semiSyncSet, rejoining, maxDataLoss, failoverDelay, stallTimeout, cooldown, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
+      required: [kind, servers, dataCentres, autoFailover, autoRebuild, strict, acksFrom, protected, semiSyncSet, rejoining, maxDataLoss, failoverDelay, stallTimeout, cooldown, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
       additionalProperties: false
     Checklist:
       type: object

@@ -453,7 +453,7 @@ class ReparentPlannerTest {
                                         two.address()
                                                 + ": set rpl_semi_sync_slave_enabled = 1, slave_net_timeout = 4, master_heartbeat_period = 0.25, master_connect_retry = 1"));
         assertThat(statements).anyMatch(sql -> sql.endsWith("= 86400000, global rpl_semi_sync_master_enabled = 1"));
-        assertThat(cluster().policy().semiSync().servers()).hasSize(3);
+        assertThat(cluster().semiSync().servers()).hasSize(3);
         assertThat(cluster().roles().isProtected()).isTrue();
         assertThat(node.controller.assess("orders")).containsInstanceOf(Readiness.Ready.class);
         statements.clear();
@@ -528,14 +528,17 @@ class ReparentPlannerTest {
     }
 
     @Test
-    void when_only_one_replica_can_send_acks_then_automatic_failover_is_refused() {
+    void when_no_replica_can_send_acks_then_automatic_failover_is_refused() {
         List<String> statements = replicateAsynchronously();
         three.moreStatus = DELAYED;
         three.variables.put("slave_net_timeout", "4");
-        assertThat(problems(List.of(three.address()), 0))
+        two.moreStatus = DELAYED;
+        two.variables.put("slave_net_timeout", "4");
+
+        assertThat(problems(List.of(two.address(), three.address()), 0))
                 .singleElement()
                 .asString()
-                .startsWith("1 of the replicas can send semi-sync ACKs")
+                .startsWith("0 of the replicas can send semi-sync ACKs")
                 .endsWith("add --max-data-loss 5s");
         assertThat(statements).isEmpty();
     }
@@ -574,7 +577,7 @@ class ReparentPlannerTest {
     void when_the_semi_sync_timeout_is_the_maximum_then_automatic_failover_can_be_enabled() {
         enableSemiSync();
         one.variables.put("rpl_semi_sync_master_timeout", "18446744073709551615");
-        assertThat(policy(List.of()).semiSync().timeoutMillis()).isEqualTo(Long.MAX_VALUE);
+        assertThat(policy(List.of()).ackWait().timeoutMillis()).isEqualTo(Long.MAX_VALUE);
     }
 
     @Test
@@ -606,7 +609,7 @@ class ReparentPlannerTest {
                         !warning.startsWith(three.address() + " may still send")) // unless it has left the set
                 .singleElement()
                 .asString()
-                .contains("to stay protected after a failover"));
+                .contains("the master commits alone"));
         await().atMost(SOON).until(() -> cluster().roles().isProtected());
         assertThat(cluster().roles().semiSyncSet()).containsExactly(two.address());
     }

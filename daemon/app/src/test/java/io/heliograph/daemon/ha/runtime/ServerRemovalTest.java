@@ -7,7 +7,6 @@ import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
-import io.heliograph.command.SemiSync;
 import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -49,7 +48,8 @@ class ServerRemovalTest {
     }
 
     private static ClusterSettings settings(List<HostPort> servers) {
-        FailoverPolicy policy = FailoverPolicy.lossless(new SemiSync(servers, 1, ServerStatus.DAY_MILLIS), List.of());
+        FailoverPolicy policy =
+                FailoverPolicy.lossless(new FailoverPolicy.AckWait(1, ServerStatus.DAY_MILLIS), List.of());
         return new ClusterSettings(Monitoring.Kind.MYSQL, servers, policy, Placement.NONE);
     }
 

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
-import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
@@ -228,7 +227,7 @@ class OrchestratorApiTest {
         List<HostPort> servers = List.of(HostPort.parse("db1:1"), HostPort.parse("db2:1"), HostPort.parse("db3:1"));
         node.state.setMaster("orders", "db1:1");
         node.monitor("orders", Monitoring.Kind.MYSQL, servers);
-        node.setPolicy(FailoverPolicy.lossless(new SemiSync(servers, 1, 1), List.of()));
+        node.setPolicy(FailoverPolicy.lossless(new FailoverPolicy.AckWait(1, 1), List.of()));
         long start = System.nanoTime();
 
         assertThat(node.client.get("/api/begin-downtime/db2/1/me/reboot").status())

@@ -8,7 +8,6 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
@@ -168,7 +167,7 @@ class RebuildApiTest {
 
     @Test
     void when_automatic_rebuild_lacks_a_requirement_then_it_is_refused_but_automatic_failover_can_be_turned_off() {
-        FailoverPolicy lossless = FailoverPolicy.lossless(new SemiSync(List.of(db(1), db(3)), 1, 1), List.of());
+        FailoverPolicy lossless = FailoverPolicy.lossless(new FailoverPolicy.AckWait(1, 1), List.of());
         assertThat(detail(400, "PATCH", "", "'autoRebuild':true")).contains("--auto-failover");
         node.setPolicy(lossless);
         assertThat(detail(409, "PATCH", "", "'autoRebuild':true")).contains("hooks.pre-rebuild");

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
-import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.fsm.RegisteredCluster;
@@ -65,7 +64,7 @@ class SettingsApiTest {
     }
 
     private void enableAutoFailover() {
-        node.setPolicy(FailoverPolicy.lossless(new SemiSync(List.of(DB1, DB2), 1, 1), List.of()));
+        node.setPolicy(FailoverPolicy.lossless(new FailoverPolicy.AckWait(1, 1), List.of()));
     }
 
     @Test
@@ -174,6 +173,7 @@ class SettingsApiTest {
                     'maxDataLoss':'5s'                | 'maxDataLoss':'0s'               | maxDataLoss
                     'stallTimeout':'20s'              | 'stallTimeout':'default'         | stallTimeout
                     'failoverDelay':'90s'             | 'failoverDelay':'default'        | failoverDelay
+                    'acksFrom':'any'                  | 'acksFrom':'default'             | acksFrom
                     'cooldown':'0s'                   | 'cooldown':'default'             | cooldown
                     'noPromote':['db3:3306']          | 'noPromote':[]                   | noPromote
                     'prefer':['db3:3306','db2:3306']  | 'prefer':[]                      | prefer
@@ -241,6 +241,8 @@ class SettingsApiTest {
                     'failoverDelay':'1s'                            | the field failoverDelay should be a time from 1400ms to 10m
                     'stallTimeout':'2s'                             | the field stallTimeout should be a time from 3s to 10m
                     'failoverDelay':'11m'                           | the field failoverDelay should be a time from 1400ms to 10m
+                    'acksFrom':'near'                               | should be other-data-centre or any
+                    'acksFrom':'other-data-centre'                  | needs the data centre of every server
                     'cooldown':'-1h'                                | the field cooldown should be a time from 0s to 30d
                     'monitor':false                                 | cannot be combined
                     """)
@@ -280,11 +282,11 @@ class SettingsApiTest {
     @Test
     void when_only_the_timing_changes_then_no_server_is_checked() {
         enableAutoFailover();
-        SemiSync semiSync = cluster().policy().semiSync();
+        FailoverPolicy.AckWait ackWait = cluster().policy().ackWait();
         JsonNode settings = configure("'failoverDelay':'90s','stallTimeout':'2m','cooldown':'120m'");
         assertThat(settings.path("cooldown").asText()).isEqualTo("2h");
-        assertThat(cluster().policy().semiSync()).isEqualTo(semiSync);
-        assertThat(cluster().policy().timing()).isEqualTo(new FailoverPolicy.Timing(90_000, 120_000, 7_200_000));
+        assertThat(cluster().policy().ackWait()).isEqualTo(ackWait);
+        assertThat(cluster().policy().timing()).isEqualTo(new FailoverPolicy.Timing(90_000, 120_000, 7_200_000L));
     }
 
     @Test

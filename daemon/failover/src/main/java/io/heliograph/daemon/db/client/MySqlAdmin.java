@@ -117,6 +117,8 @@ public final class MySqlAdmin implements AutoCloseable {
             return fencing.demote();
         } else if (next instanceof Operation.Fence) {
             return fencing.fence();
+        } else if (next instanceof Operation.KillDumpThread kill) {
+            return new DumpThreads(admin, probe).kill(kill);
         } else if (next instanceof Operation.DisconnectClients) {
             fencing.disconnectWhileWriting();
         } else if (next instanceof Operation.StopReceiver stop) {

@@ -124,6 +124,12 @@ final class ClusterController {
                     .memory()
                     .observeProbe(
                             cluster, server, result.with(status), () -> Replicas.view(cluster, probes.report(alias))));
+            if (server.equals(cluster.master().address())) {
+                reconciler
+                        .memory()
+                        .silence()
+                        .observeMaster(cluster, result, () -> Replicas.view(cluster, probes.report(alias)));
+            }
             boolean mayInspect = !probes.isInMassOutage(alias);
             if (mayInspect) {
                 inspections.inspectServer(cluster, server, result.value());
@@ -162,6 +168,7 @@ final class ClusterController {
     void onRound(Sample<List<Report>> reports, boolean isMasterDead, @Nullable Duration silence) {
         observer.cluster().ifPresent(cluster -> {
             observer.detector(cluster).onRound(cluster, reports, isMasterDead, silence);
+            reconciler.memory().silence().observeRound(cluster, reports, context.voters());
             advance();
         });
     }
@@ -384,6 +391,7 @@ final class ClusterController {
             current.attempt()
                     .setHasPrivilegedUsers(
                             !observer.inspections(cluster).privilegedUsers().isEmpty());
+            current.attempt().setHasLocalReport(assessment.isolation().hasLocalReport());
             current.attempt().setObservations(observer.observations(cluster));
             Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
             HostPort old = reparent.from();

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.control;
 
 import io.heliograph.command.Reparent;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.plan.Candidates;
@@ -115,7 +116,10 @@ final class ClusterObserver {
         FailureDetector current = detector(cluster);
         // during an outage, an unproven loss grows, and a node that has never seen the master relies on its peers
         return probes.news(cluster)
-                .filter(news -> news.isSteady() || (cluster.policy().isLossless() && current.lastWritable() != null))
+                .filter(news -> news.isSteady()
+                        || (cluster.policy().isLossless()
+                                && cluster.roles().all(ServerState::hasVanished).isEmpty()
+                                && current.lastWritable() != null))
                 .flatMap(news -> lossInputs(cluster)
                         .map(loss -> List.of(
                                 news,
@@ -123,6 +127,7 @@ final class ClusterObserver {
                                 Map.copyOf(inspections.missingPrivileges()),
                                 inspections.replicationLoginProblem(),
                                 inspections.privilegedUsers(),
+                                current.localEvidence().hadExtraClient(),
                                 context.isHeldByLimit(cluster),
                                 current.localEvidence().hasLostSemiSync(),
                                 current.localEvidence().cancelledCommits().haveClientsCancelled(),

@@ -342,7 +342,7 @@ final class Execution {
                         publish.roles(),
                         publish.hasOldMasterReturned(),
                         all,
-                        round.cluster().policy().timing().cooldownMillis(),
+                        round.cooldownMillis(publish.roles()),
                         KnownServers.entryOf(
                                 publish.server(),
                                 round.view().get(publish.server()).server()))),

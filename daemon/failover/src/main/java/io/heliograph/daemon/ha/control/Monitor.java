@@ -16,6 +16,7 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.model.Streak;
+import io.heliograph.daemon.ha.roles.VanishedReplicas;
 import io.heliograph.daemon.ha.status.Diagnosis;
 import io.heliograph.daemon.ha.status.Transitions;
 import io.heliograph.daemon.ha.topology.Divergence;
@@ -166,8 +167,8 @@ final class Monitor {
         /** Whether a node sees a fault or an unpublished change, or no majority of the nodes has a login. */
         private boolean isDifferent;
 
-        /** See {@link KnownServers#hasLeavingServer}. */
-        private boolean hasLeavingServer;
+        /** See {@link KnownServers#hasLeavingServer} and {@link VanishedReplicas#needsRounds}. */
+        private boolean needsFrequentRounds;
 
         /**
          * Whether the diagnosis may be out of date: a node has seen an unpublished change since, or a round without a
@@ -188,8 +189,18 @@ final class Monitor {
             return diagnosis.detection().masterOrNull() != null;
         }
 
+        /** The silence of such a replica is no fault, but the rounds must still measure it. */
+        private boolean hasSemiSyncReplicaInMaintenance() {
+            return cluster.restrictions().pauses().stream()
+                    .filter(pause -> pause.until() > context.now().millis())
+                    .flatMap(pause -> Stream.ofNullable(pause.server()))
+                    .map(cluster.roles()::of)
+                    .anyMatch(ServerState::isInSetOrVanished);
+        }
+
         boolean isDue() {
             boolean isSettled = !isDifferent
+                    && !hasSemiSyncReplicaInMaintenance()
                     && diagnosis.isHealthy()
                     && cluster.roles().all(ServerState::isDiverged).isEmpty();
             if (isSettled || isCommitting || context.isWithin(SETTLING, revisedAt)) {
@@ -201,7 +212,7 @@ final class Monitor {
             // a replica can be off for months, but a master can be waiting for the nodes
             boolean isUrgent = hasProposal()
                     || cluster.isDemoting()
-                    || hasLeavingServer
+                    || needsFrequentRounds
                     || condition == Condition.NO_QUORUM
                     || diagnosis.isCritical();
             if (context.isWithin(STABLE_AFTER, changedAt)) {
@@ -521,8 +532,9 @@ final class Monitor {
         Map<HostPort, ServerStatus> before = KnownServers.knownFromLog(cluster);
         Map<HostPort, ServerStatus> known =
                 KnownServers.nextKnown(cluster.master().address(), before, view);
-        progress.hasLeavingServer =
-                KnownServers.hasLeavingServer(cluster.master().address(), known, view);
+        progress.needsFrequentRounds =
+                KnownServers.hasLeavingServer(cluster.master().address(), known, view)
+                        || VanishedReplicas.needsRounds(cluster, view);
         // until an old master rejoins, another server may get its address
         cluster.roles().all(ServerState::isReplaced).stream()
                 .filter(server -> before.containsKey(server)

@@ -286,6 +286,13 @@ final class Reconciler {
                     Level.INFO,
                     "Started the applier of " + server + " in " + alias
                             + ", with gtid_strict_mode off until its first commit");
+        } else if (run.operation() instanceof Operation.KillDumpThread kill) {
+            context.log(
+                    Level.INFO,
+                    Boolean.TRUE.equals(outcome.value())
+                            ? "Killed the dump thread of the silent replica " + kill.replica() + " in " + alias
+                            : "Cannot identify the dump thread of the silent replica " + kill.replica() + " in " + alias
+                                    + "; waiting until the master drops it");
         } else if (run.operation() instanceof Operation.DisableEvents) {
             context.log(Level.WARN, "Disabled the scheduled events of the replica " + server + " in " + alias);
         } else if (run.operation() instanceof Operation.Fence) {
@@ -310,6 +317,10 @@ final class Reconciler {
                     Level.INFO,
                     "Semi-sync set of " + alias + " changed: " + before.semiSyncSet() + " -> " + next.semiSyncSet());
         }
+        newlyMatching(before, next, ServerState::hasVanished)
+                .forEach(server -> context.log(
+                        Level.WARN,
+                        "Replica of " + alias + " vanished: " + server + " is assumed to send no semi-sync ACKs"));
         newlyMatching(before, next, ServerState::isDiverged)
                 .forEach(server -> context.log(
                         Level.WARN,

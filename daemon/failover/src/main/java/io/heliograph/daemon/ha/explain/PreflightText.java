@@ -111,9 +111,11 @@ public final class PreflightText {
         return available + " of the replicas can send semi-sync ACKs, but " + needed;
     }
 
-    public static String tooFewToStayProtected(int available, int needed) {
-        return ackShortage(available, needed)
-                + " are needed to stay protected after a failover; add a replica with --server";
+    public static String noSpareReplica(int available, boolean isStrict) {
+        return "no replica is spare, because only " + available
+                + " can send semi-sync ACKs; while one is down, and after a failover, "
+                + (isStrict ? "writes block" : "the master commits alone")
+                + "; to avoid that, add a replica with --server";
     }
 
     public static String startOrRepair(HostPort replica) {
@@ -121,7 +123,6 @@ public final class PreflightText {
     }
 
     public static String tooFewAcks(int available, int needed, String advice) {
-        return ackShortage(available, needed) + " must: after one is promoted, its commits need ACKs from the others; "
-                + advice;
+        return ackShortage(available, needed) + " must; " + advice;
     }
 }

@@ -202,4 +202,24 @@ public final class ReadinessText {
                 + " In a partition, commits could then succeed without an ACK. The worst-case data loss does not count them."
                 + " Replace KILL QUERY and setQueryTimeout with a server-side or socket timeout";
     }
+
+    public static String assumedSilent(HostPort replica) {
+        return replica
+                + " has vanished, and is assumed to send no semi-sync ACKs; if it regains the master while the nodes cannot see that, a failover can lose writes";
+    }
+
+    public static String vanishedNeighbour(String alias, HostPort replica) {
+        return "the vanished " + replica
+                + " may be in the master's data centre, so it blocks the failover if that data centre goes silent; if it is stopped, run "
+                + Commands.declareStopped(alias, replica);
+    }
+
+    public static String mayShareIsolation(HostPort replica) {
+        return "the vanished " + replica + " may be cut off together with the master, and may acknowledge its commits";
+    }
+
+    public static String neighbourSendsAcks(HostPort replica) {
+        return replica
+                + " is in the master's data centre, and sends semi-sync ACKs until enough replicas in other data centres do";
+    }
 }

@@ -47,7 +47,7 @@ public final class RebuildText {
     public static final String NO_HEALTHY_REPLICA =
             "an automatic rebuild needs a healthy replica of the same release series as its donor";
     public static final String RESTORED = "the group was restored, and the operator has not confirmed its masters";
-    public static final String STARTED_AUTOMATICALLY = "automatic rebuild started: the old master cannot rejoin";
+    public static final String STARTED_AUTOMATICALLY = "automatic rebuild started: the server cannot rejoin";
     public static final String NO_LONGER_AUTOMATIC =
             "the server has been written to, or automatic rebuild was turned off";
     public static final String KEEPS_CHANGING =

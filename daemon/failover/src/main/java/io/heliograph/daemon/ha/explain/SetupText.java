@@ -20,6 +20,11 @@ public final class SetupText {
     private static final String REPLICA_SETTINGS =
             "read_only, the short net timeout, the heartbeat period and the retry settings";
 
+    public static final String CHOOSE_ACKS =
+            "several servers share a data centre, so choose which replicas send semi-sync ACKs."
+                    + " With --acks-from other-data-centre, each commit waits for a round trip to another data centre."
+                    + " With --acks-from any, there is no automatic failover when the master's data centre is lost";
+
     private SetupText() {}
 
     /**

@@ -132,7 +132,7 @@ public final class TimelineText {
         return switch (finding) {
             case NOT_ACKNOWLEDGED -> "not acknowledged to any application, because the old master has completed no commit without an ACK";
             case UNKNOWN -> "unknown, because nothing proves that no application saw such a commit succeed";
-            case POSSIBLY_ACKNOWLEDGED -> "possibly acknowledged, because the old master has completed commits without an ACK";
+            case POSSIBLY_ACKNOWLEDGED -> "possibly acknowledged, because the old master may have completed commits without an ACK from the semi-sync set";
         };
     }
 
@@ -229,5 +229,9 @@ public final class TimelineText {
         return loss == null || (loss.count() == 0 && reported == null)
                 ? reported
                 : measuredLoss(change.from(), loss) + (reported == null ? "" : ". During the failover: " + reported);
+    }
+
+    public static String ignoresVanished(HostPort replica) {
+        return "the vanished " + replica + " is assumed to send no semi-sync ACKs";
     }
 }

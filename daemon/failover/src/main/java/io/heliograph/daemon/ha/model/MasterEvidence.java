@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param localNodes the ids of the nodes in the master's data centre that responded at its last sign of life; of all
  *     nodes, if that data centre is not declared. Empty without a maximum data loss
  * @param released null unless the master's commits had to wait for ACKs
+ * @param hadExtraClient whether the master has counted a semi-sync replica that can be a vanished one, and that may
+ *     still hold the only copy of a write
  */
 public record MasterEvidence(
         List<Position> positions,
@@ -24,7 +26,8 @@ public record MasterEvidence(
         long silentMillis,
         List<HostPort> downBefore,
         Set<String> localNodes,
-        @Nullable ReleasedCommits released) {
+        @Nullable ReleasedCommits released,
+        boolean hadExtraClient) {
 
     /**
      * The last count of the master's commits without a semi-sync ACK.
@@ -50,6 +53,7 @@ public record MasterEvidence(
                 silentMillis + millis,
                 downBefore,
                 localNodes,
-                released);
+                released,
+                hadExtraClient);
     }
 }

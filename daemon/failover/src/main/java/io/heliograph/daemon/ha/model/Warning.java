@@ -21,6 +21,12 @@ public record Warning(Kind kind, String message) {
         NO_DONOR,
         /** The new master would wait for ACKs that no replica sends. */
         WRITES_BLOCKED,
+        /** The failover would assume that a vanished replica sends no ACKs. */
+        VANISHED_REPLICA,
+        /** A vanished replica blocks the failover if it may be behind a partition together with the master. */
+        VANISHED_NEIGHBOUR,
+        /** The loss of the master's whole data centre would get no automatic failover. */
+        DATA_CENTRE_LOSS,
         OTHER
     }
 

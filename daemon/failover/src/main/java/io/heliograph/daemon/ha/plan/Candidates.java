@@ -349,7 +349,8 @@ public final class Candidates {
         ServerStatus.BlockedWrites blocked = masterProbe.server().blockedWrites();
         return blocked != null
                 && blocked.cause() == ServerStatus.BlockedWrites.Cause.SEMI_SYNC_ACK
-                && cluster.policy().semiSync().servers().contains(server);
+                && cluster.policy().isLossless()
+                && !view.get(server).server().isDelayed();
     }
 
     private boolean isOverridden(Kind blocker, HostPort server) {

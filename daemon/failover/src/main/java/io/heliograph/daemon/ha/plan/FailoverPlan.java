@@ -63,6 +63,7 @@ import org.jspecify.annotations.Nullable;
  *       they may have discarded their relay logs. So each such write is on a reachable, verified replica of the set.
  *       The failover stops their receivers, so that the old master gets no further ACK. The candidate has all that they
  *       have received, or gets it from a donor. A forced failover waits for none of this, and never has this proof.
+ *       A replica that has left the set as vanished is only assumed to send no ACKs.
  *   <li><b>The old master.</b> It is reachable, and has not restarted, or is durable (see {@link Durability}). Either
  *       it resumes, or it is read-only and the candidate has all its transactions.
  * </ul>
@@ -253,7 +254,20 @@ public final class FailoverPlan {
     private boolean maySendAcks(HostPort server) {
         return !server.equals(master)
                 && (semiSync.servers().contains(server)
-                        || cluster.roles().of(server).isInSemiSyncSet());
+                        || cluster.roles().of(server).isInSemiSyncSet()
+                        || (cluster.roles().of(server).hasVanished() && !mayIgnoreVanished(server)));
+    }
+
+    /** A vanished replica counts as a member if it responds, or if it can share the master's side of a partition. */
+    private boolean mayIgnoreVanished(HostPort server) {
+        boolean mayMasterBeIsolated = view.isDown(master)
+                && situation.ignoredReplicas() != Situation.IgnoredReplicas.ALL
+                && !(situation.fence() instanceof Situation.Stopped);
+        return at(server).isDown()
+                && situation.ignoredReplicas() != Situation.IgnoredReplicas.NONE
+                && !cluster.policy().isStrict()
+                && !(mayMasterBeIsolated
+                        && cluster.monitoring().orElseThrow().placement().mayShareDataCentre(master, server));
     }
 
     /** Why a replica of the set may have, or have had, an acknowledged write that the view does not show. */
@@ -265,7 +279,9 @@ public final class FailoverPlan {
             return Optional.of(new Blocker(
                     probe.isDown() ? Kind.UNSEEN_REPLICA : Kind.PROBE_FAILED,
                     server,
-                    ReadinessText.semiSyncReplicaUnknown(server, probe),
+                    cluster.roles().of(server).hasVanished() && probe.isDown() && view.isDown(master)
+                            ? ReadinessText.mayShareIsolation(server)
+                            : ReadinessText.semiSyncReplicaUnknown(server, probe),
                     bringBack(server)
                             .or(needsDeclaration ? Advice.declareStopped(cluster.alias(), server) : force(null))));
         } else if (!situation.isHypothetical() && !Replicas.isVerified(cluster, server, view)) {
@@ -285,7 +301,7 @@ public final class FailoverPlan {
                 : Optional.empty();
     }
 
-    /** Whether an unreachable replica leaves the semi-sync set only if the operator declares it stopped. */
+    /** Whether an unreachable replica may stay in the semi-sync set until the operator declares it stopped. */
     private boolean needsDeclaration(HostPort server) {
         ServerState recorded = cluster.roles().of(server);
         return at(server).isDown()

@@ -4,10 +4,12 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -23,9 +25,25 @@ public record Situation(
         ClusterView view,
         Stage stage,
         Fence fence,
+        IgnoredReplicas ignoredReplicas,
         DataLoss lastWrites,
         Candidates.Observations observations,
         long millis) {
+
+    /** Which of the vanished replicas a failover may ignore. */
+    public enum IgnoredReplicas {
+        NONE,
+        IN_OTHER_DATA_CENTRES,
+        ALL;
+
+        /** @param includesNeighbours whether a master in an isolated data centre is ruled out, or will be fenced */
+        public static IgnoredReplicas of(List<MasterEvidence> evidence, boolean includesNeighbours) {
+            if (evidence.stream().anyMatch(MasterEvidence::hadExtraClient)) {
+                return NONE;
+            }
+            return includesNeighbours ? ALL : IN_OTHER_DATA_CENTRES;
+        }
+    }
 
     /** When the plan is made. */
     public sealed interface Stage {}

@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.rebuild;
 
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState;
 import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -13,9 +14,11 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * Decides which servers the leader may rebuild without an operator: only a master that a lossless failover has
+ * Decides which servers the leader may rebuild without an operator: a master that a lossless failover has
  * replaced, and that no client has written to since. Its errant transactions are commits that never got their semi-sync
  * ACK. Evidence that it has released such commits rules the rebuild out; see {@link NoLossProof}.
+ *
+ * <p>The same applies to a replica whose extra transactions all came from such a master.
  */
 public final class AutoRebuild {
 
@@ -26,10 +29,27 @@ public final class AutoRebuild {
 
     /** Whether the policy allows the leader to erase these errant transactions, after it has saved them. */
     static boolean covers(RegisteredCluster cluster, HostPort server, GtidSet errant) {
-        RoleState roles = cluster.roles();
-        String covered =
-                roles.of(server).noLossProof() instanceof NoLossProof.Fenced fenced ? fenced.fencedGtids() : "";
+        NoLossProof proof = cluster.roles().of(server).noLossProof();
+        String covered = proof instanceof NoLossProof.Fenced fenced
+                ? fenced.fencedGtids()
+                : proof instanceof NoLossProof.Shared shared ? shared.coveredGtids() : "";
         return cluster.policy().isAutoRebuild() && GtidSet.parse(covered).contains(errant);
+    }
+
+    /** Whether an automatic rebuild is allowed, or only waits for the finding of the old master. */
+    public static boolean isExpected(RegisteredCluster cluster, HostPort server) {
+        ServerState recorded = cluster.roles().of(server);
+        return recorded.noLossProof() instanceof NoLossProof.Shared shared
+                ? !recorded.isDiverged()
+                        || shared.coveredGtids().isEmpty()
+                        || hasOnlyCoveredTransactions(cluster, server)
+                : recorded.hasUnrefutedNoLossProof();
+    }
+
+    private static boolean hasOnlyCoveredTransactions(RegisteredCluster cluster, HostPort server) {
+        ServerState recorded = cluster.roles().of(server);
+        GtidSet extra = GtidSet.parse(recorded.verdict().gtids());
+        return recorded.isDiverged() && !extra.isEmpty() && covers(cluster, server, extra);
     }
 
     /**
@@ -39,7 +59,8 @@ public final class AutoRebuild {
      */
     static int dueAttempt(RegisteredCluster cluster, HostPort server, long millis) {
         RoleState roles = cluster.roles();
-        boolean cannotRejoin = roles.of(server).noLossProof() instanceof NoLossProof.Fenced
+        boolean cannotRejoin = (roles.of(server).noLossProof() instanceof NoLossProof.Fenced
+                        || hasOnlyCoveredTransactions(cluster, server))
                 && (roles.of(server).isDiverged() || roles.of(server).needsPurged());
         if (!cluster.policy().isAutoRebuild()) {
             return 0;

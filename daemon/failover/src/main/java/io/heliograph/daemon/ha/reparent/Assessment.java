@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.reparent;
 import io.heliograph.command.FailoverRestrictions.Pause;
 import io.heliograph.command.Placement;
 import io.heliograph.command.Remedy;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Advice;
@@ -22,6 +23,7 @@ import io.heliograph.daemon.ha.plan.Holds;
 import io.heliograph.daemon.ha.plan.Ranking;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.plan.Situation;
+import io.heliograph.daemon.ha.topology.AckSenders;
 import io.heliograph.daemon.ha.topology.CancelledCommitDetector;
 import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.daemon.ha.topology.Isolation;
@@ -147,7 +149,17 @@ public record Assessment(
 
     private FailoverPlan plan(Situation.Stage stage, Situation.Fence fence) {
         return FailoverPlan.of(
-                new Situation(cluster, view, stage, fence, loss(), observations, millis), Request.AUTOMATIC);
+                new Situation(
+                        cluster,
+                        view,
+                        stage,
+                        fence,
+                        Situation.IgnoredReplicas.of(
+                                evidence, isolation.hasLocalReport() || isolation.isRefusing() || fencing.hasHook()),
+                        loss(),
+                        observations,
+                        millis),
+                Request.AUTOMATIC);
     }
 
     /** The plan's blockers with the restrictions, in the order in which the operator should deal with them. */
@@ -304,7 +316,7 @@ public record Assessment(
                 .toList();
         List<HostPort> vanished =
                 counted.stream().filter(server -> !at(server).isReachable()).toList();
-        if (!canDoWithoutVanishedReplicas() && !vanished.isEmpty() && 2 * vanished.size() >= counted.size()) {
+        if (!canDoWithoutSilentReplicas() && !vanished.isEmpty() && 2 * vanished.size() >= counted.size()) {
             return Optional.of(new Blocker(
                     Blocker.Kind.ofUnreadable(at(vanished.get(0))),
                     vanished.get(0),
@@ -320,7 +332,7 @@ public record Assessment(
      * Whether the master is known to stop, or a node beside it has lost it or has vanished, too. The failure of a data
      * centre must not block.
      */
-    private boolean canDoWithoutVanishedReplicas() {
+    private boolean canDoWithoutSilentReplicas() {
         // without declared data centres, a node that has vanished together with the master is taken to be beside it
         return fencing.hasHook() || isolation.isRefusing() || isolation.hasLocalNode() || isolation.hasNodeVanished();
     }
@@ -377,10 +389,21 @@ public record Assessment(
                 .count();
         boolean isUnconfirmed = near > 0
                 && (isAsynchronous()
-                        ? (!canDoWithoutVanishedReplicas() && 2 * near >= live.size())
+                        ? (!canDoWithoutSilentReplicas() && 2 * near >= live.size())
                         : near >= cluster.semiSync().requiredAcks());
+        List<HostPort> vanished = cluster.roles().all(ServerState::hasVanished);
+        vanished.forEach(server ->
+                warnings.add(new Warning(Warning.Kind.VANISHED_REPLICA, ReadinessText.assumedSilent(server))));
+        vanished.stream()
+                .filter(server -> placement.mayShareDataCentre(master(), server) && !fencing.hasHook())
+                .forEach(server -> warnings.add(new Warning(
+                        Warning.Kind.VANISHED_NEIGHBOUR, ReadinessText.vanishedNeighbour(cluster.alias(), server))));
+        live.stream()
+                .filter(server -> !isAsynchronous() && AckSenders.isExcludedNeighbour(cluster, master(), server))
+                .forEach(server -> warnings.add(new Warning(ReadinessText.neighbourSendsAcks(server))));
         if (isUnconfirmed || safe.stream().allMatch(server -> placement.isSameDataCentre(master(), server))) {
             warnings.add(new Warning(
+                    Warning.Kind.DATA_CENTRE_LOSS,
                     ReadinessText.dataCentreFailure(placement.dataCentres().get(master()))));
         }
         warnings.addAll(fencing.warnings(cluster));

@@ -75,6 +75,9 @@ public final class Attempt {
     /** Whether clients of the old master could write despite {@code read_only}. */
     boolean hasPrivilegedUsers;
 
+    /** Whether a node in the old master's data centre has reported in the last monitoring round. */
+    boolean hasLocalReport;
+
     Candidates.Observations observations = Candidates.Observations.NONE;
 
     /** The monitored addresses that last led to the old master, as its own does when a virtual one is published. */
@@ -204,6 +207,10 @@ public final class Attempt {
 
     public void setRefusingSince(@Nullable Moment moment) {
         refusingSince = moment;
+    }
+
+    public void setHasLocalReport(boolean has) {
+        hasLocalReport = has;
     }
 
     public void setHasPrivilegedUsers(boolean has) {

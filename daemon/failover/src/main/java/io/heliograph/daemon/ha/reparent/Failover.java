@@ -89,7 +89,7 @@ final class Failover {
     private List<Action> nextPhase() {
         return Action.firstOf(
                 this::blankKeysIfDue,
-                () -> awaitBlockers(Blocker.Kind.SPLIT_BRAIN::equals),
+                () -> awaitBlockers(blocker -> blocker.kind() == Blocker.Kind.SPLIT_BRAIN),
                 this::awaitMasterOfRepromotion,
                 // a master that is back may stay, and then no hook runs
                 () -> round.isReachable(master) && !plan.isMasterAbandoned()
@@ -112,9 +112,9 @@ final class Failover {
 
     // ---- phases
 
-    private List<Action> awaitBlockers(Predicate<Blocker.Kind> kind) {
+    private List<Action> awaitBlockers(Predicate<Blocker> filter) {
         return plan.blockers().stream()
-                .filter(blocker -> kind.test(blocker.kind()))
+                .filter(filter)
                 .<Action>map(blocker -> new Action.Wait(
                         blocker.kind() == Blocker.Kind.NO_CANDIDATE
                                 ? new Blocker(blocker.kind(), null, blocker.message(), forceAnyReplica())
@@ -145,10 +145,19 @@ final class Failover {
         List<Action> fence = needsFence ? hooks.fence(round, provisional) : List.of();
         return Action.firstOf(
                 // the fence hook must not stop a master that nothing can replace
-                () -> fence.isEmpty() || !isAutomatic() ? List.of() : ifStillDue(awaitBlockers(any -> true)),
+                () -> fence.isEmpty() || !isAutomatic()
+                        ? List.of()
+                        : ifStillDue(awaitBlockers(this::blocksEvenIfFenced)),
                 () -> ifStillDue(markUnderWay()),
                 () -> ifStillDue(fence),
                 this::withdrawMaster);
+    }
+
+    /** A vanished replica blocks only while the master may still accept writes. */
+    private boolean blocksEvenIfFenced(Blocker blocker) {
+        return blocker.server() == null
+                || !cluster.roles().of(blocker.server()).hasVanished()
+                || cluster.roles().of(blocker.server()).isInSemiSyncSet();
     }
 
     /** Any node can begin a manual failover, but only the leader decides whether the keys are emptied. */
@@ -284,7 +293,7 @@ final class Failover {
         boolean hasReturned = round.hasOldMasterReturnedFor(
                 plan.donors().isEmpty() ? Objects.requireNonNullElse(plan.candidate(), master) : master);
         return Action.firstOf(
-                () -> awaitBlockers(Blocker.Kind::isUnprotected),
+                () -> awaitBlockers(blocker -> blocker.kind().isUnprotected()),
                 () -> Holds.blockersOfReplacingMaster(cluster, round.now().millis()).stream()
                         .filter(blocker -> !hasReturned || blocker.kind() == Blocker.Kind.MAINTENANCE)
                         .<Action>map(Action.Wait::new)

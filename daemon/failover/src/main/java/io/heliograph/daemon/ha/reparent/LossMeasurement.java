@@ -4,6 +4,7 @@ import io.heliograph.command.Command;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.LossFinding;
 import io.heliograph.command.MeasuredLoss;
+import io.heliograph.command.RoleState;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.command.Step;
@@ -23,7 +24,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Collectors;
 
 /** Measures what a failover has really lost, once its old master has returned and accepts no more writes. */
 public final class LossMeasurement {
@@ -52,27 +52,73 @@ public final class LossMeasurement {
                         measure(failover, cluster, view.get(failover.from()).server(), master.server(), probes, millis)
                                 .stream())
                 .findFirst()
-                .or(() -> cluster.roles().all(ServerState::isReplaced).stream()
-                        .flatMap(old -> failoverFrom(old, cluster, history).stream())
-                        .flatMap(failover -> withSavedFiles(failover, cluster, millis).stream())
+                .or(() -> cluster.servers().stream()
+                        .flatMap(server -> oldMastersOf(server, cluster.roles().of(server)).stream()
+                                .flatMap(old -> failoverFrom(old, cluster, history).stream())
+                                .flatMap(failover -> measureOnReplica(failover, cluster.roles(), server, view, millis)
+                                        .or(() -> withSavedFiles(failover, cluster, server, millis))
+                                        .map(loss -> new Command.RecordLoss(
+                                                failover.alias(),
+                                                failover.revision().value(),
+                                                loss))
+                                        .stream()))
                         .findFirst());
     }
 
-    /** Copies the names of the saved files to the history, because a later rebuild replaces their timeline. */
-    private static Optional<Command.RecordLoss> withSavedFiles(
-            MasterChange failover, RegisteredCluster cluster, long millis) {
+    /** The old masters whose failovers can have left transactions on this server. */
+    private static List<HostPort> oldMastersOf(HostPort server, ServerState state) {
+        if (state.isReplaced()) {
+            return List.of(server);
+        } else if (state.noLossProof() instanceof NoLossProof.Shared shared) {
+            return shared.coveredGtids().isEmpty() ? List.of() : List.of(shared.oldMaster());
+        }
+        return state.hasUnreviewedLoss() && state.isDiverged() ? state.formerSources() : List.of();
+    }
+
+    /** A replica shows a part of the loss, even if the old master never returns. */
+    private static Optional<MeasuredLoss> measureOnReplica(
+            MasterChange failover, RoleState roles, HostPort server, ClusterView view, long millis) {
+        ServerState replica = roles.of(server);
         MeasuredLoss loss = failover.loss();
-        String saved = cluster.roles().runningRebuild(failover.from()).stream()
-                .flatMap(rebuild -> rebuild.timeline().stream())
-                .filter(step -> step.type() == Step.Type.SAVED)
-                .map(Step::text)
-                .collect(Collectors.joining("; "));
-        return loss == null || saved.isEmpty() || saved.equals(loss.saved())
+        GtidSet extra = view.get(server).server().certainPartOf(view.get(server).errant());
+        if (replica.isReplaced() || !replica.isDiverged() || extra.isEmpty()) {
+            return Optional.empty();
+        } else if (loss == null) {
+            return view.isReachable(failover.from())
+                    ? Optional.empty()
+                    : Optional.of(new MeasuredLoss(
+                            extra.toString(),
+                            extra.size(),
+                            false,
+                            replica.noLossProof().finding(),
+                            "",
+                            millis));
+        }
+        return replica.hasUnreviewedLoss() ? asPossiblyAcknowledged(loss, millis) : Optional.empty();
+    }
+
+    private static Optional<MeasuredLoss> asPossiblyAcknowledged(MeasuredLoss loss, long millis) {
+        return loss.finding() == LossFinding.POSSIBLY_ACKNOWLEDGED
                 ? Optional.empty()
-                : Optional.of(new Command.RecordLoss(
-                        failover.alias(),
-                        failover.revision().value(),
-                        new MeasuredLoss(loss.gtids(), loss.count(), loss.isExact(), loss.finding(), saved, millis)));
+                : Optional.of(new MeasuredLoss(
+                        loss.gtids(),
+                        loss.count(),
+                        loss.isExact(),
+                        LossFinding.POSSIBLY_ACKNOWLEDGED,
+                        loss.saved(),
+                        millis));
+    }
+
+    /** Copies the names of the saved files to the history, because a later rebuild replaces their timeline. */
+    private static Optional<MeasuredLoss> withSavedFiles(
+            MasterChange failover, RegisteredCluster cluster, HostPort server, long millis) {
+        MeasuredLoss loss = failover.loss();
+        if (loss == null) {
+            return Optional.empty();
+        }
+        return cluster.roles().runningRebuild(server).stream()
+                .flatMap(rebuild -> rebuild.timeline().stream())
+                .filter(step -> step.type() == Step.Type.SAVED).map(step -> loss.withSaved(step.text(), millis)).filter(next -> !next.equals(loss)).findFirst();
     }
 
     /** A finding never gets milder. An asynchronous master acknowledges every commit. */
@@ -121,7 +167,10 @@ public final class LossMeasurement {
                 .union(reused);
         MeasuredLoss recorded = failover.loss();
         if (recorded != null && recorded.count() >= lost.size()) {
-            return Optional.empty();
+            return asPossiblyAcknowledged(recorded, millis)
+                    .filter(loss -> cluster.roles().of(failover.from()).hasUnreviewedLoss())
+                    .map(loss -> new Command.RecordLoss(
+                            failover.alias(), failover.revision().value(), loss));
         }
         // A crash can erase commits without a trace. The log may already have recorded the restart, so a probe must
         // have seen this very process writable. A status that comes from the log has no id.

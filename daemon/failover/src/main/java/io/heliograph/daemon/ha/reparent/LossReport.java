@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.reparent;
 
 import io.heliograph.command.LossFinding;
+import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.ha.explain.TimelineText;
@@ -12,6 +13,7 @@ import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 
 /** Puts the fence and the {@link Loss} of a failover into the words of its timeline. It decides nothing. */
 final class LossReport {
@@ -32,7 +34,10 @@ final class LossReport {
 
     /** Valid once the receivers are stopped. */
     Step fencedStep() {
-        String receivers = TimelineText.receiversStopped(master, round.attempt().pendingFence);
+        String receivers = TimelineText.receiversStopped(master, round.attempt().pendingFence)
+                + round.cluster().roles().all(ServerState::hasVanished).stream()
+                        .map(server -> "; " + TimelineText.ignoresVanished(server))
+                        .collect(Collectors.joining());
         if (loss.isNone() || fence instanceof Situation.ReadOnly) {
             return round.step(Step.Type.FENCED, receivers);
         }

@@ -344,6 +344,8 @@ public final class Preflight {
                         view,
                         new Situation.Proposed(),
                         fence,
+                        Situation.IgnoredReplicas.of(
+                                List.of(), view.get(cluster.master().address()).state() == ProbeResult.State.REFUSING),
                         lastWrites,
                         Candidates.Observations.NONE,
                         millis),

@@ -151,10 +151,6 @@ final class Promotion {
      * @return zero when the time is up
      */
     private Duration nextReplicaWait(SemiSync semiSync, List<Action> repointing) {
-        // the operator's semi-sync stays on, so a wait for replicas that are down would only prolong the outage
-        if (!cluster.policy().isLossless() && round.view().reachable().size() <= semiSync.requiredAcks()) {
-            return Duration.ZERO;
-        }
         long connecting = repointing.stream()
                 .filter(action -> action instanceof Action.Run run && startsSemiSyncReceiver(run))
                 .count();
@@ -176,6 +172,9 @@ final class Promotion {
             return cluster.roles().protection() == RoleState.Protection.COMMITTING_ALONE
                     ? SemiSync.NONE
                     : cluster.semiSync();
+        }
+        if (cluster.roles().master().mustEnableSemiSync() && round.lacksReplicasForAcks()) {
+            return SemiSync.NONE; // the reconciler turns it on when a replica is back
         }
         // a missing plugin must not keep an asynchronous cluster without a master
         return reparent.baseline().isAsynchronous()

@@ -17,11 +17,13 @@ import io.heliograph.daemon.ha.roles.ReplicaRole;
 import io.heliograph.daemon.ha.roles.Roles;
 import io.heliograph.daemon.ha.roles.SemiSyncSet;
 import io.heliograph.daemon.ha.roles.Verdicts;
+import io.heliograph.daemon.ha.topology.AckSenders;
 import io.heliograph.daemon.ha.topology.Durability;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.util.List;
 import java.util.stream.Stream;
 
 /**
@@ -60,7 +62,7 @@ final class Publication {
         }
         next = master.equals(old)
                 ? Verdicts.withResumedMaster(next, master, round.now().millis())
-                : withVerdicts(withReplacedMaster(next));
+                : withSharedProofs(withVerdicts(withReplacedMaster(next)));
         for (HostPort server : round.servers()) {
             if (mustRejoin(next, server)) {
                 next = next.with(server, its -> its.withRejoin(true));
@@ -77,7 +79,7 @@ final class Publication {
                 && round.at(master).writable()
                 && !round.at(master).server().isSemiSyncMaster();
         next = next.withMasterState(its -> its.withEventsToEnable(true)
-                .withSemiSyncToEnable((mayBlockCommits || hasLostSemiSync)
+                .withSemiSyncToEnable((mayBlockCommits || hasLostSemiSync || round.lacksReplicasForAcks())
                         && !cluster.policy().isLossless()));
         next = Durability.withMasterProcess(
                 cluster, next, master, round.at(master).server());
@@ -93,13 +95,17 @@ final class Publication {
         boolean isReadOnly = round.isReachable(old) && !round.at(old).writable();
         boolean isLossless = isLosslessFailover();
         RoleState next = state.withMaster(old, master);
-        for (HostPort earlier : state.all(ServerState::hasUnrefutedNoLossProof)) {
+        for (HostPort earlier :
+                state.all(its -> its.hasUnrefutedNoLossProof() || its.noLossProof() instanceof NoLossProof.Shared)) {
             // keep the proof only after a switchover or lossless failover: other changes can lose acknowledged writes
             if (!earlier.equals(master) && (isLossless || !reparent.isFailover())) {
                 next = next.with(earlier, its -> its.with(state.of(earlier).noLossProof()));
             }
         }
         next = isLossless ? withProofOfRecipients(next) : next;
+        for (HostPort vanished : reparent.isFailover() ? state.all(ServerState::hasVanished) : List.<HostPort>of()) {
+            next = vanished.equals(master) ? next : next.with(vanished, its -> its.withIgnoredByFailover(true));
+        }
         for (HostPort address : Stream.concat(Stream.of(old), round.attempt().addressesOfOldMaster.stream())
                 .toList()) {
             next = next.with(address, its -> its.with(isReadOnly ? Replacement.FENCED : Replacement.UNFENCED)
@@ -117,7 +123,24 @@ final class Publication {
                 round.evidence(),
                 cluster.roles().of(old).runId(),
                 round.at(master).server(),
-                round.isReachable(old) || reparent.baseline().witnesses().contains(old));
+                round.isReachable(old) || reparent.baseline().witnesses().contains(old),
+                !cluster.roles().all(ServerState::hasVanished).isEmpty());
+    }
+
+    /** A replica that this failover has left unchecked or diverged can have extra transactions of the old master. */
+    private RoleState withSharedProofs(RoleState state) {
+        RoleState next = state;
+        for (HostPort server : state.of(old).hasUnrefutedNoLossProof() ? round.servers() : List.<HostPort>of()) {
+            ServerState replica = state.of(server);
+            if (cluster.roles().of(server).verdict() instanceof Verdict.Consistent
+                    && !(replica.verdict() instanceof Verdict.Consistent)
+                    && !replica.isReplaced()
+                    && !replica.wasIgnoredByFailover()
+                    && !state.isOutOfService(server)) {
+                next = next.with(server, its -> its.with(new NoLossProof.Shared(old, "")));
+            }
+        }
+        return next;
     }
 
     /** Whether the new master has every write that got its ACK, and the old one has not written after a restart. */
@@ -202,15 +225,17 @@ final class Publication {
             return state.with(old, its -> its.inSemiSyncSet(true))
                     .with(cluster.roles().isProtected() ? Protection.PROTECTED : Protection.UNPROTECTED);
         }
+        AckSenders senders =
+                new AckSenders(cluster, state, master, round.view(), round.now().millis());
         RoleState next = state;
         for (HostPort server : round.servers()) {
-            boolean isInSet =
-                    !server.equals(master) && (mayAcknowledge(state, server) || willAcknowledge(state, server));
+            boolean isInSet = !server.equals(master)
+                    && (mayAcknowledge(state, server) || willAcknowledge(state, server, senders));
             next = next.with(server, its -> its.inSemiSyncSet(isInSet).withVerified(true));
         }
         boolean lacksAcks =
                 next.semiSyncSet().stream().filter(round::isReachable).count()
-                        < cluster.policy().semiSync().requiredAcks();
+                        < cluster.policy().ackWait().requiredAcks();
         return lacksAcks && !cluster.policy().isStrict() ? next.with(Protection.COMMITTING_ALONE) : next;
     }
 
@@ -222,7 +247,7 @@ final class Publication {
                 : state.of(server).formerSources().contains(master);
     }
 
-    private boolean willAcknowledge(RoleState state, HostPort server) {
+    private boolean willAcknowledge(RoleState state, HostPort server, AckSenders senders) {
         ProbeResult replica = round.at(server);
         return replica.isReachable()
                 && !state.isOutOfService(server)
@@ -231,12 +256,8 @@ final class Publication {
                 && state.of(server).verdict() instanceof Verdict.Consistent
                 && !round.roles().needsPurged(server, master)
                 && (state.of(server).isInSemiSyncSet()
-                        || SemiSyncSet.isAdmissible(
-                                cluster,
-                                state,
-                                server,
-                                round.view(),
-                                round.now().millis()));
+                        ? senders.wanted().contains(server) || !senders.areEnough()
+                        : senders.wanted().contains(server) && SemiSyncSet.isAdmissible(state.of(server), replica));
     }
 
     private RoleState withVerdicts(RoleState state) {

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.reparent;
 
 import io.heliograph.command.Reparent;
+import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -100,6 +101,10 @@ public record Round(
                         view(),
                         stage,
                         fence(),
+                        // a master that only other nodes reach can have regained a vanished replica
+                        isMasterDead || isReachable(reparent().from())
+                                ? Situation.IgnoredReplicas.of(evidence, attempt.hasLocalReport)
+                                : Situation.IgnoredReplicas.NONE,
                         loss(),
                         request.isAutomatic() ? attempt.observations : Candidates.Observations.NONE,
                         now.millis()),
@@ -145,6 +150,25 @@ public record Round(
 
     ProbeResult at(HostPort server) {
         return view().get(server);
+    }
+
+    /** Whether a failover has too few servers left for the semi-sync that its new master inherits. */
+    boolean lacksReplicasForAcks() {
+        int requiredAcks = reparent().baseline().semiSync().requiredAcks();
+        return reparent().isFailover()
+                && servers().stream()
+                                .filter(server -> isReachable(server) || probes.isReachable(server))
+                                .count()
+                        <= requiredAcks;
+    }
+
+    /** The cooldown that begins if this automatic failover publishes a new master with these roles. */
+    public long cooldownMillis(RoleState published) {
+        return cluster.policy()
+                .timing()
+                .cooldownAfterFailoverMillis(
+                        published.of(reparent().from()).hasUnrefutedNoLossProof(),
+                        now.millis() - cluster.restrictions().lastFailoverAt());
     }
 
     boolean hasTakenLongerThan(Duration duration) {

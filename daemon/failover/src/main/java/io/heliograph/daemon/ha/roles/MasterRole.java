@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.roles;
 
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
+import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -66,9 +67,16 @@ final class MasterRole {
      */
     private List<Action> inheritSemiSync() {
         boolean isOn = round.at(master).server().isSemiSyncMaster();
-        return inheritsSemiSync() && (isOn ? semiSync.mustCommitAlone() : semiSync.hasEnoughAcks())
-                ? Action.run(master, new Operation.SetSemiSync(!isOn))
-                : List.of();
+        if (!inheritsSemiSync() || !(isOn ? semiSync.mustCommitAlone() : semiSync.hasEnoughAcks())) {
+            return List.of();
+        }
+        Reparent last = cluster.reparentOrNull();
+        SemiSync inherited = last == null ? SemiSync.NONE : last.baseline().semiSync();
+        return Action.run(
+                master,
+                isOn || inherited.requiredAcks() == 0
+                        ? new Operation.SetSemiSync(!isOn)
+                        : new Operation.ConfigureMaster(inherited.requiredAcks(), inherited.timeoutMillis()));
     }
 
     /** Only while commits can complete, because {@code ALTER EVENT} would block, too. */

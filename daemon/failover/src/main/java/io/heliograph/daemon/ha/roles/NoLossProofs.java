@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.roles;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.ServerState.NoLossProof;
+import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.MasterEvidence;
@@ -36,9 +37,14 @@ public final class NoLossProofs {
      * @param runId the process that has last accepted writes as the old master
      * @param promoted the status of the new master
      * @param mayHaveKilledClients whether the failover may have killed clients of the old master
+     * @param hasIgnoredReplica whether a replica has vanished
      */
     public static NoLossProof begin(
-            List<MasterEvidence> evidence, String runId, ServerStatus promoted, boolean mayHaveKilledClients) {
+            List<MasterEvidence> evidence,
+            String runId,
+            ServerStatus promoted,
+            boolean mayHaveKilledClients,
+            boolean hasIgnoredReplica) {
         List<ReleasedCommits> newestFirst = evidence.stream()
                 .sorted(Comparator.comparingLong(MasterEvidence::aliveMillis))
                 .flatMap(each -> Stream.ofNullable(each.released()))
@@ -52,14 +58,20 @@ public final class NoLossProofs {
         boolean isRefuted = newestFirst.stream()
                 .filter(each -> each.hasGrown() && !promoted.retrieved().contains(each.position()))
                 .anyMatch(each -> baseline == null || each.count() > baseline);
-        return isRefuted ? new NoLossProof.Refuted(false) : new NoLossProof.UntilFenced(mayHaveKilledClients, baseline);
+        return isRefuted
+                ? new NoLossProof.Refuted(false)
+                : new NoLossProof.UntilFenced(mayHaveKilledClients, baseline, hasIgnoredReplica);
     }
 
     /** The next stage for a reachable server other than the master. */
     static NoLossProof next(RoleRound round, RoleState state, HostPort server) {
         ServerState recorded = state.of(server);
         ServerStatus status = round.at(server).server();
-        if (!recorded.isReplaced() && !state.isOutOfService(server)) {
+        if (recorded.noLossProof() instanceof NoLossProof.Shared shared) {
+            return recorded.verdict() instanceof Verdict.Consistent && !recorded.mustRejoin()
+                    ? NoLossProof.UNPROVEN
+                    : shared;
+        } else if (!recorded.isReplaced() && !state.isOutOfService(server)) {
             return NoLossProof.UNPROVEN;
         } else if (recorded.noLossProof() instanceof NoLossProof.Fenced fenced) {
             return covers(fenced, status) ? fenced : NoLossProof.UNPROVEN;
@@ -69,6 +81,54 @@ public final class NoLossProofs {
                     : ofLaterProcess(round, status, pending);
         }
         return recorded.noLossProof();
+    }
+
+    /** Adds what the old masters and their replicas show about each other. Call after {@link #next}. */
+    static RoleState withFindingsOfReplicas(RoleRound round, RoleState current) {
+        RoleState next = current;
+        for (HostPort server : current.all(ServerState::wasIgnoredByFailover)) {
+            ServerState replica = current.of(server);
+            if (replica.isDiverged() && round.view().isReachable(server)) {
+                // it may have acknowledged its extra transactions
+                next = next.with(server, its -> its.withIgnoredByFailover(false).with(new NoLossProof.Refuted(false)));
+                for (HostPort old : replica.formerSources()) {
+                    next = next.with(old, its -> its.isReplaced() ? its.with(new NoLossProof.Refuted(false)) : its);
+                }
+            } else if (round.master().equals(round.at(server).source()) && !replica.isUnchecked()) {
+                next = next.with(server, its -> its.withIgnoredByFailover(false));
+            }
+        }
+        for (HostPort server : round.cluster().servers()) {
+            if (next.of(server).noLossProof() instanceof NoLossProof.Shared shared) {
+                NoLossProof proof = ofReplica(round, next, server, shared);
+                next = next.with(server, its -> its.with(proof));
+            }
+        }
+        return next;
+    }
+
+    /** The replica keeps a copy of what the proof covers, because it can return after the old master was rebuilt. */
+    private static NoLossProof ofReplica(RoleRound round, RoleState state, HostPort server, NoLossProof.Shared shared) {
+        ServerState old = state.of(shared.oldMaster());
+        GtidSet covered = GtidSet.parse(shared.coveredGtids());
+        GtidSet added = GtidSet.NONE;
+        if (old.noLossProof() instanceof NoLossProof.Fenced fenced) {
+            added = GtidSet.parse(fenced.fencedGtids());
+        } else if (old.noLossProof() instanceof NoLossProof.UntilFenced) {
+            // the old master may never return, and its finding is then unknown
+            boolean isOldMasterDown = round.probes().isDown(shared.oldMaster())
+                    && !round.at(server).isConnected();
+            added = isOldMasterDown && state.of(server).isDiverged()
+                    ? round.at(server).server().allTransactions()
+                    : added;
+        } else if (old.isReplaced() || covered.isEmpty()) {
+            return NoLossProof.UNPROVEN;
+        }
+        GtidSet ofOldMaster = added.of(old.identity().id());
+        return covered.contains(ofOldMaster)
+                ? shared
+                : new NoLossProof.Shared(
+                        shared.oldMaster(), covered.union(ofOldMaster).toString());
     }
 
     /** Whether a server has written nothing since its fence. */
@@ -94,7 +154,9 @@ public final class NoLossProofs {
                     ? new NoLossProof.Refuted(false)
                     : status.isWritable() ? pending : fenced(status, false);
         } else if (status.isWritable()) {
-            return awaitsAcks ? new NoLossProof.UntilFenced(true, baseline) : NoLossProof.UNPROVEN;
+            return awaitsAcks
+                    ? new NoLossProof.UntilFenced(true, baseline, pending.hasIgnoredReplica())
+                    : NoLossProof.UNPROVEN;
         }
         // FLUSH STATUS also clears the count of commits with an ACK, which an old master cannot raise again
         boolean wasReset = !status.hasCommitsWithAck();
@@ -102,6 +164,7 @@ public final class NoLossProofs {
         return fenced(
                 status,
                 baseline != null
+                        && !pending.hasIgnoredReplica()
                         && !wasReset
                         && !mayHaveCommittedSinceFence
                         && (baseline == countBeforeKills || (awaitsAcks && baseline == status.commitsWithoutAck())));
@@ -110,7 +173,9 @@ public final class NoLossProofs {
     /** A restart has cleared the count. The new process must have written nothing. */
     private static NoLossProof ofLaterProcess(RoleRound round, ServerStatus status, NoLossProof.UntilFenced pending) {
         if (!status.mayHaveWrittenSinceStart()) {
-            return status.isWritable() ? new NoLossProof.UntilFenced(true, null) : fenced(status, false);
+            return status.isWritable()
+                    ? new NoLossProof.UntilFenced(true, null, pending.hasIgnoredReplica())
+                    : fenced(status, false);
         }
         boolean wasWritable = status.isWritable() || pending.mayHaveKilledClients();
         boolean hasCommittedAlone = !status.isSemiSyncMaster() || status.commitsWithoutAck() > 0;

@@ -7,6 +7,7 @@ import io.heliograph.command.ServerState.Replacement;
 import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.net.HostPort;
 import java.util.List;
@@ -40,6 +41,20 @@ final class ReplacedMasters {
                 .filter(server ->
                         mayBeRecordedProcess(server) ? state.of(server).isUnfenced() : round.hasWritableMaster())
                 .flatMap(server -> Action.run(server, new Operation.Fence()).stream())
+                .toList();
+    }
+
+    /** A replica that the failover has ignored would let the old master commit again. */
+    List<Action> stopIgnoredReplicas() {
+        return round.replicas().stream()
+                .filter(server -> state.of(server).wasIgnoredByFailover())
+                .filter(server -> {
+                    ProbeResult replica = round.at(server);
+                    return replica.source() != null
+                            && state.of(replica.source()).isReplaced()
+                            && replica.server().maySendAcks();
+                })
+                .flatMap(server -> Action.run(server, new Operation.StopReceiver(false)).stream())
                 .toList();
     }
 

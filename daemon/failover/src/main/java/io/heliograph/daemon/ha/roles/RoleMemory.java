@@ -87,6 +87,7 @@ public final class RoleMemory {
     private final PurgedGtids purged = new PurgedGtids();
 
     private final RebuildMemory rebuilds = new RebuildMemory();
+    private final ReplicaSilence silence = new ReplicaSilence();
     private Work work = new Work();
 
     /** Counts the changes that do not come from periodic probes. */
@@ -110,6 +111,10 @@ public final class RoleMemory {
 
     public PurgedGtids purged() {
         return purged;
+    }
+
+    public ReplicaSilence silence() {
+        return silence;
     }
 
     public RebuildMemory rebuilds() {
@@ -236,6 +241,10 @@ public final class RoleMemory {
             if (work.awaitingFirstFence.remove(server) && value != null) {
                 work.withoutAckAtFence.put(server, (Long) value);
             }
+        } else if (operation instanceof Operation.KillDumpThread kill) {
+            if (outcome != Outcome.State.NOT_SENT) {
+                silence.onKillAttempt(kill.replica(), Boolean.TRUE.equals(value));
+            }
         } else if (value == null) {
             return;
 
@@ -294,6 +303,7 @@ public final class RoleMemory {
                 Set.copyOf(runningEvents),
                 Map.copyOf(triedFor),
                 hasHadUnknownClients(),
+                silence.fingerprint(now),
                 hasMarkerJustHung(now)));
         work.restarts.forEach((server, last) ->
                 parts.add(List.of(hasJustRestarted(server, now), now.isAfter(last.at.plus(RESTART_INTERVAL)))));

@@ -22,7 +22,7 @@ import java.util.Optional;
  * the table of what the leader may change.
  *
  * <p>This class orders the parts: {@link Verdicts}, {@link ReplacedMasters}, {@link MasterRole}, {@link Rejoining},
- * {@link ReplicaRole}, {@link SemiSyncSet}, {@link ErrantRepair} and {@link Rebuilding}.
+ * {@link ReplicaRole}, {@link SemiSyncSet}, {@link VanishedReplicas}, {@link ErrantRepair} and {@link Rebuilding}.
  *
  * <p>A round either commits a new {@link RoleState}, or runs operations that the committed one allows. So the log
  * always knows first, and any leader can finish what another one has begun.
@@ -45,6 +45,7 @@ public final class Roles {
     private final ReplacedMasters replacedMasters;
     private final ReplicaRole replicaRole;
     private final Rejoining rejoining;
+    private final VanishedReplicas vanishedReplicas;
 
     /**
      * @param cluster must be monitored
@@ -75,6 +76,7 @@ public final class Roles {
         this.replacedMasters = new ReplacedMasters(round);
         this.replicaRole = new ReplicaRole(round);
         this.rejoining = new Rejoining(round);
+        this.vanishedReplicas = new VanishedReplicas(round);
     }
 
     /**
@@ -100,6 +102,7 @@ public final class Roles {
             return List.of(commit.get());
         }
         List<Action> actions = new ArrayList<>(replacedMasters.fenceReplacedMasters());
+        actions.addAll(replacedMasters.stopIgnoredReplicas());
         actions.addAll(rebuilds);
         actions.addAll(verdicts.awaitsConfirmation() ? Action.POLL : List.of());
         actions.addAll(replacedMasters.disconnectPrivilegedWriters());
@@ -107,7 +110,10 @@ public final class Roles {
                 cluster.isChangingMaster()
                         ? rejoining.prefetchPurgedGtids()
                         : Action.firstOf(
-                                semiSync::releaseCommits, masterRole::maintainMaster, this::injectEmptyTransactions));
+                                semiSync::releaseCommits,
+                                vanishedReplicas::killDumpThread,
+                                masterRole::maintainMaster,
+                                this::injectEmptyTransactions));
         if (round.hasWritableMaster()) {
             round.maintainedReplicas()
                     .forEach(server -> actions.addAll(Action.firstOf(
@@ -169,7 +175,7 @@ public final class Roles {
 
     /** What the log must know before any operation runs. */
     private RoleState nextState() {
-        RoleState next = verdicts.next(now.millis());
+        RoleState next = vanishedReplicas.next(verdicts.next(now.millis()));
         for (HostPort server : state.all(ServerState::awaitsRepair)) {
             next = repairOf(server).withProgress(next);
         }
@@ -180,6 +186,7 @@ public final class Roles {
                     ? ReplicaRole.noteProcess(cluster, next, server, round.at(server))
                     : next;
         }
+        next = NoLossProofs.withFindingsOfReplicas(round, next);
         if (!round.hasWritableMaster()) {
             next = rejoining.withReplicasBackDuringPromotion(next);
             next = rejoining.withReceiversToRestartAfterFailover(Durability.withPossibleLoss(cluster, next, view));

@@ -4,6 +4,7 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.RoleState.Protection;
 import io.heliograph.command.ServerState;
+import io.heliograph.command.ServerState.Absence;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Operation.Acks;
@@ -13,6 +14,7 @@ import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.topology.AckSenders;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
 import io.heliograph.fsm.RegisteredCluster;
@@ -58,6 +60,8 @@ public final class SemiSyncSet {
     /** The master's status. */
     private final ServerStatus source;
 
+    private final AckSenders senders;
+
     public SemiSyncSet(RegisteredCluster cluster, ClusterView view, ClusterView probes, RoleMemory memory, Now now) {
         this.cluster = cluster;
         this.policy = cluster.policy();
@@ -68,6 +72,11 @@ public final class SemiSyncSet {
         this.now = now;
         this.master = cluster.master().address();
         this.source = view.get(master).server();
+        // a replica that is busy with an operation misses a round, and needs no substitute
+        this.senders = AckSenders.of(
+                cluster,
+                view.map((server, read) -> read.state() == ProbeResult.State.UNREACHABLE ? probes.get(server) : read),
+                now.millis());
     }
 
     // ---- entering
@@ -81,7 +90,7 @@ public final class SemiSyncSet {
         RoleState next = current;
         for (HostPort server : policy.isLossless() ? replicas().toList() : List.<HostPort>of()) {
             ProbeResult replica = view.get(server);
-            next = next.with(server, its -> its.withDeclaredStopped(false));
+            next = next.with(server, its -> its.isDeclaredStopped() ? its.with(Absence.NONE) : its);
             next = isDirect(server) ? next.with(server, its -> its.withFormerSources(List.of())) : next;
             boolean willReceive = next.of(server).mustRejoin()
                     ? next.of(server).startsReceiver() && mayRejoin.test(server)
@@ -94,7 +103,10 @@ public final class SemiSyncSet {
                 // protection
                 next = next.with(server, its -> its.inSemiSyncSet(true).withVerified(false))
                         .unprotected();
-            } else if (willReceive && isAdmissible(cluster, next, server, view, now.millis())) {
+            } else if (willReceive
+                    && shouldSendAcks(server)
+                    && isAdmissible(next.of(server), replica)
+                    && (!AckSenders.isExcludedNeighbour(cluster, master, server) || !hasRival())) {
                 next = next.with(server, its -> its.inSemiSyncSet(true));
             }
         }
@@ -122,28 +134,27 @@ public final class SemiSyncSet {
         RoleState next = current;
         if (source.semiSyncClients() == acknowledging().count()) {
             for (HostPort server : current.all(ServerState::isDeclaredStopped)) {
-                next = next.with(
-                        server,
-                        its -> its.withDeclaredStopped(current.of(server).isInSemiSyncSet()));
+                next = next.with(server, its -> its.isInSemiSyncSet() ? its : its.with(Absence.NONE));
             }
         }
         return next;
     }
 
-    /** Whether a reachable server should send ACKs, and could pass on what it acknowledges. */
-    public static boolean isAdmissible(
-            RegisteredCluster cluster, RoleState state, HostPort server, ClusterView view, long millis) {
-        ProbeResult replica = view.get(server);
-        return SemiSyncReplicas.isWanted(cluster, state, server, view, millis)
-                && replica.server().supportsSemiSync()
+    /** Whether a reachable server could pass on what it acknowledges. */
+    public static boolean isAdmissible(ServerState recorded, ProbeResult replica) {
+        return !recorded.isDiverged()
                 && replica.errant().isEmpty()
-                && !state.of(server).isUnchecked()
+                && !recorded.isUnchecked()
                 && !Replicas.isPromoted(replica)
                 && Candidates.hasUsableRelayLog(replica);
     }
 
-    private boolean isWanted(HostPort server) {
-        return SemiSyncReplicas.isWanted(cluster, state, server, view, now.millis());
+    private boolean shouldSendAcks(HostPort server) {
+        // the preferred senders can seem to work, and yet send no ACK, as with a full disk
+        boolean lacksAcks = state.protection() == Protection.COMMITTING_ALONE
+                || (memory.hasLackedAcksFor(SemiSyncReplicas.ACK_TIMEOUT)
+                        && !memory.isLargeTransactionInTransit(now.monotonic()));
+        return (lacksAcks ? senders.eligible() : senders.wanted()).contains(server);
     }
 
     /**
@@ -156,24 +167,28 @@ public final class SemiSyncSet {
             return Acks.OFF;
         } else if (!status.runId().equals(current.of(server).runId())) {
             return Acks.UNCHANGED; // the log must first learn how the server has started
-        } else if (isWanted(server)) {
+        } else if (shouldSendAcks(server)) {
             return Acks.ON;
         }
-        boolean isSpare = SemiSyncReplicas.hasReplacement(cluster, view, server, now.millis())
-                && (!status.maySendAcks()
-                        || isEnough(acknowledging().filter(this::isWanted).filter(this::keepsUp)));
+        boolean isSpare = status.maySendAcks()
+                ? SemiSyncReplicas.hasReplacement(cluster, view, server, now.millis())
+                        && isEnough(acknowledging().filter(this::shouldSendAcks).filter(this::keepsUp))
+                : senders.areEnough() || !status.isFitForAcks();
         return isSpare ? Acks.OFF : Acks.ON;
     }
 
     /**
-     * Whether no commit has to wait while this replica's receiver restarts. The lag of the other replicas counts only
-     * until the log has announced the restart. Otherwise, a lag near the limit would withdraw each announcement in the
-     * next round.
+     * Whether this replica's receiver may restart, because no commit has to wait for it. The lag of the other replicas
+     * counts only until the log has announced the restart. Otherwise, a lag near the limit would withdraw each
+     * announcement in the next round.
      */
     boolean canSpare(RoleState current, HostPort server) {
         boolean isAnnounced = state.of(server).startsReceiver();
         return !source.isSemiSyncMaster()
                 || acknowledging().noneMatch(server::equals)
+                // no other replica is meant to send ACKs, as in a pair, so the commits must wait for a moment
+                || (senders.wanted().contains(server)
+                        && senders.wanted().size() == policy.ackWait().requiredAcks())
                 || isEnough(acknowledging()
                         .filter(other -> !other.equals(server)
                                 && !current.of(other).startsReceiver()
@@ -184,7 +199,7 @@ public final class SemiSyncSet {
 
     /**
      * Whether there is proof that a semi-sync replica sends no ACK until it is admitted again. Silence is none: it may
-     * still reach the master.
+     * still reach the master. {@link VanishedReplicas} makes the one exception.
      */
     private boolean hasStoppedAcks(HostPort server) {
         ProbeResult actual = view.actual(server);
@@ -195,12 +210,16 @@ public final class SemiSyncSet {
         if (replica.isReachable()) {
             return !state.of(server).mustRejoin()
                     && !state.of(server).startsReceiver()
-                    && (!isDirect(server) || (!replica.server().maySendAcks() && !isWanted(server)));
+                    && (!isDirect(server) || (!replica.server().maySendAcks() && !shouldSendAcks(server)));
         }
         boolean hasEnded = probes.get(server).state() == ProbeResult.State.REFUSING
                 && !state.of(server).startsWithAcks()
                 && source.semiSyncClients() == acknowledging().count();
-        return hasEnded || state.of(server).isDeclaredStopped() || view.isSecondAddress(server);
+        return hasEnded
+                || state.of(server).isDeclaredStopped()
+                || (state.of(server).hasVanished()
+                        && source.semiSyncClients() == acknowledging().count())
+                || view.isSecondAddress(server);
     }
 
     // ---- protection
@@ -279,8 +298,8 @@ public final class SemiSyncSet {
                     ? Action.run(
                             master,
                             new Operation.ConfigureMaster(
-                                    policy.semiSync().requiredAcks(),
-                                    policy.semiSync().timeoutMillis()))
+                                    policy.ackWait().requiredAcks(),
+                                    policy.ackWait().timeoutMillis()))
                     : poll(hasReplicas);
         }
         if (hasHungCommits()) {
@@ -322,8 +341,8 @@ public final class SemiSyncSet {
                 ? Action.run(
                         master,
                         new Operation.Promote(
-                                policy.semiSync().requiredAcks(),
-                                policy.semiSync().timeoutMillis()))
+                                policy.ackWait().requiredAcks(),
+                                policy.ackWait().timeoutMillis()))
                 : List.of();
     }
 
@@ -368,14 +387,26 @@ public final class SemiSyncSet {
      * a semi-sync replica.
      */
     boolean mayReleaseCommits() {
-        return Replicas.rival(cluster, view, server -> state.of(server).isReplaced())
-                        .isEmpty()
+        return !hasRival()
                 && replicas()
                         .filter(server -> state.of(server).isInSemiSyncSet())
                         .noneMatch(server -> view.get(server).writable()
                                 || !(isDirect(server)
+                                        || isChainedSinceSetup(server)
                                         || state.of(server).mustRejoin()
                                         || state.of(server).isDiverged()));
+    }
+
+    /** The set begins with every replica, even those below an intermediate master. */
+    private boolean isChainedSinceSetup(HostPort server) {
+        return state.of(server).isUnverified()
+                && !view.get(server).server().maySendAcks()
+                && Replicas.isReplica(view.get(view.get(server).source()));
+    }
+
+    private boolean hasRival() {
+        return Replicas.rival(cluster, view, server -> state.of(server).isReplaced())
+                .isPresent();
     }
 
     /** Whether commits wait for an ACK, and the master's position stands still. */
@@ -409,7 +440,7 @@ public final class SemiSyncSet {
     }
 
     private boolean isEnough(Stream<HostPort> servers) {
-        return servers.count() >= Math.max(policy.semiSync().requiredAcks(), source.requiredAcks());
+        return servers.count() >= Math.max(policy.ackWait().requiredAcks(), source.requiredAcks());
     }
 
     /** The replicas that are connected to the master, with ACKs on. */

@@ -2,8 +2,8 @@ package io.heliograph.daemon.ha.roles;
 
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.FailoverPolicy.AckWait;
 import io.heliograph.command.Monitoring;
-import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Prerequisite.Use;
 import io.heliograph.daemon.db.RoleSettings;
@@ -16,20 +16,23 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.topology.AckSenders;
 import io.heliograph.daemon.ha.topology.Prerequisites;
 import io.heliograph.daemon.ha.topology.Prerequisites.Violation;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.Set;
 
 /**
- * Checks whether a cluster can have automatic failover with the requested settings, and chooses the replicas that are
- * to send ACKs. It changes nothing: once the {@link #policy} is committed, {@link Roles} sets the servers up.
+ * Checks whether a cluster can have automatic failover with the requested settings.
+ * It changes nothing: once the {@link #policy} is committed, {@link Roles} sets the servers up.
  */
 public final class SetupCheck {
 
@@ -74,7 +77,7 @@ public final class SetupCheck {
             }
         }
         if (!isAsynchronous()) {
-            chooseAckReplicas();
+            checkAckSenders();
         } else if (source.fencingAcks() > 0) {
             problems.add(Blocker.about(
                     Blocker.Kind.REPLICATION_SETTINGS, master, ServerClauses.SEMI_SYNC_WITH_MAX_DATA_LOSS));
@@ -113,15 +116,6 @@ public final class SetupCheck {
                 && prerequisites.upstreamOf(server).findAny().isEmpty();
     }
 
-    private boolean maySendAcks(HostPort server) {
-        return !prerequisites.rulesOut(Use.ACKS, server);
-    }
-
-    /** A replica that sends ACKs despite a violation does not count, because it will leave the semi-sync set. */
-    private int ackCount() {
-        return (int) ackReplicas.stream().filter(this::maySendAcks).count();
-    }
-
     /**
      * Whether automatic failover of this kind is on already, and has accepted this server. The server's state is then
      * the reconciler's business, and no reason to refuse another change.
@@ -142,7 +136,21 @@ public final class SetupCheck {
                 && Candidates.hasUsableRelayLog(server);
     }
 
-    private void chooseAckReplicas() {
+    /**
+     * Whether {@code --acks-from} is not set, although a master could get ACKs from inside and outside its data centre.
+     */
+    public static boolean lacksChoiceOfAcks(ClusterSettings settings) {
+        FailoverPolicy policy = settings.policy();
+        Collection<String> dataCentres = settings.placement().dataCentres().values();
+        return policy.acksFrom() == null
+                && policy.maxDataLossMillis() == 0
+                && Set.copyOf(dataCentres).size() > 1
+                && settings.placement().dataCentres().entrySet().stream()
+                        .anyMatch(server -> !policy.neverPromotes(server.getKey())
+                                && Collections.frequency(dataCentres, server.getValue()) > 1);
+    }
+
+    private void checkAckSenders() {
         List<HostPort> replicas =
                 next.servers().stream().filter(server -> !server.equals(master)).toList();
         List<HostPort> sending = replicas.stream()
@@ -155,34 +163,25 @@ public final class SetupCheck {
                     master,
                     ServerClauses.unknownSemiSyncReplicas(source.semiSyncClients(), sending.size())));
         }
-        replicas.stream()
-                .filter(server -> sending.contains(server)
-                        || cluster.policy().semiSync().servers().contains(server))
-                .forEach(ackReplicas::add);
-        int needed = requiredAcks() + 1;
-        List<HostPort> spare = replicas.stream()
-                .filter(server ->
-                        !ackReplicas.contains(server) && status(server).supportsSemiSync() && maySendAcks(server))
-                .filter(server -> awaitsRejoin(cluster, next, view.get(server))
+        if (lacksChoiceOfAcks(next)) {
+            problems.add(new Blocker(Blocker.Kind.REPLICATION_SETTINGS, SetupText.CHOOSE_ACKS));
+        }
+        RegisteredCluster planned = cluster.withMonitoring(new Monitoring(
+                        next.kind(), next.servers(), next.placement(), List.of(), List.of(), cluster.roles()))
+                .withPolicy(policy());
+        // the settings outlast every maintenance
+        AckSenders senders = AckSenders.of(planned, view, Long.MAX_VALUE);
+        List<HostPort> usable = senders.eligible().stream()
+                .filter(server -> isAccepted(cluster, next, server)
+                        || awaitsRejoin(cluster, next, view.get(server))
                         || (master.equals(view.get(server).source()) && Candidates.hasUsableRelayLog(view.get(server))))
                 .toList();
-        // an operator who has set semi-sync up may have left replicas out on purpose
-        boolean takesAll = (!isOn && !source.isSemiSyncMaster()) || ackCount() < needed;
-        RegisteredCluster planned = cluster.withPolicy(next.policy());
-        spare.stream()
-                .filter(server -> !planned.policy().neverPromotes(server)
-                        && (takesAll || (isOn && !isAccepted(cluster, next, server))))
-                .forEach(ackReplicas::add);
-        spare.stream()
-                .filter(server -> planned.policy().neverPromotes(server))
-                .limit(Math.max(0, needed - ackCount()))
-                .forEach(ackReplicas::add);
-        if (ackCount() >= needed) {
+        usable.stream().filter(senders.wanted()::contains).forEach(ackReplicas::add);
+        if (usable.size() > requiredAcks()) {
             return;
-        }
-
-        if (isOn) {
-            warnings.add(PreflightText.tooFewToStayProtected(ackCount(), needed));
+        } else if (isOn || usable.size() == requiredAcks()) {
+            warnings.add(
+                    PreflightText.noSpareReplica(usable.size(), next.policy().isStrict()));
             return;
         }
         String advice = replicas.stream()
@@ -191,7 +190,8 @@ public final class SetupCheck {
                 .findFirst()
                 .map(server -> PreflightText.startOrRepair(server))
                 .orElse(PreflightText.ACCEPT_DATA_LOSS);
-        problems.add(new Blocker(Blocker.Kind.ASYNCHRONOUS, PreflightText.tooFewAcks(ackCount(), needed, advice)));
+        problems.add(new Blocker(
+                Blocker.Kind.ASYNCHRONOUS, PreflightText.tooFewAcks(usable.size(), requiredAcks(), advice)));
     }
 
     /**
@@ -213,32 +213,23 @@ public final class SetupCheck {
     }
 
     /**
-     * What semi-sync adds to each commit, as one line; empty unless the settings turn lossless automatic failover on.
+     * What semi-sync adds to each commit, as one line; empty unless the settings turn it on, or change {@code
+     * --acks-from}.
      */
     public Optional<String> commitCost() {
-        return ackCount() == 0 || cluster.policy().isLossless()
+        return ackReplicas.isEmpty()
+                        || (cluster.policy().isLossless()
+                                && cluster.policy().acksFrom() == next.policy().acksFrom())
                 ? Optional.empty()
-                : Optional.of(SetupText.commitCost(
-                        master,
-                        ackReplicas.stream().filter(this::maySendAcks).toList(),
-                        requiredAcks(),
-                        next.placement()));
+                : Optional.of(SetupText.commitCost(master, ackReplicas, requiredAcks(), next.placement()));
     }
 
     /** The policy to commit. */
     public FailoverPolicy policy() {
         long timeout = cluster.policy().isLossless()
-                ? cluster.policy().semiSync().timeoutMillis()
+                ? cluster.policy().ackWait().timeoutMillis()
                 : Math.max(source.semiSyncTimeoutMillis(), ServerStatus.DAY_MILLIS);
-        return next.policy()
-                .withSemiSync(
-                        isAsynchronous()
-                                ? SemiSync.NONE
-                                : new SemiSync(
-                                        Stream.concat(Stream.of(master), ackReplicas.stream())
-                                                .toList(),
-                                        requiredAcks(),
-                                        timeout));
+        return next.policy().withAckWait(isAsynchronous() ? AckWait.NONE : new AckWait(requiredAcks(), timeout));
     }
 
     /**
@@ -257,12 +248,12 @@ public final class SetupCheck {
     }
 
     private List<String> missingOnMaster() {
-        SemiSync semiSync = policy().semiSync();
+        AckWait wait = policy().ackWait();
         return isAsynchronous()
                         || (source.fencingAcks() > 0
                                 && source.failoverWarnings().isEmpty())
                 ? List.of()
-                : new RoleSettings(source).masterAssignments(semiSync.requiredAcks(), semiSync.timeoutMillis());
+                : new RoleSettings(source).masterAssignments(wait.requiredAcks(), wait.timeoutMillis());
     }
 
     private List<String> missingOnReplica(HostPort server) {
@@ -271,7 +262,7 @@ public final class SetupCheck {
         if (status.sources().isEmpty()) {
             return settings;
         }
-        if (ackReplicas.contains(server) && maySendAcks(server) && !status.isAcknowledging()) {
+        if (ackReplicas.contains(server) && !status.isAcknowledging()) {
             settings.add(status.semiSyncVariable(false, "enabled") + " = 1");
         }
         settings.addAll(new RoleSettings(status).replicaAssignments(Operation.Acks.UNCHANGED, true));
@@ -285,7 +276,7 @@ public final class SetupCheck {
     }
 
     private int requiredAcks() {
-        return cluster.policy().isLossless() ? cluster.policy().semiSync().requiredAcks() : source.requiredAcks();
+        return cluster.policy().isLossless() ? cluster.policy().ackWait().requiredAcks() : source.requiredAcks();
     }
 
     private boolean isAsynchronous() {

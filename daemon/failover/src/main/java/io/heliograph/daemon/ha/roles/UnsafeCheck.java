@@ -20,10 +20,9 @@ import java.util.function.Function;
  */
 public record UnsafeCheck(RegisteredCluster cluster, HostPort server, Function<HostPort, Optional<ProbeResult>> probe) {
 
-    /** Whether a declaration would change anything: the server is in the semi-sync set, and has none yet. */
+    /** Whether a declaration would change anything. */
     public boolean awaitsDeclaration() {
-        ServerState state = cluster.roles().of(server);
-        return state.isInSemiSyncSet() && !state.isDeclaredStopped();
+        return cluster.roles().of(server).awaitsDeclaration();
     }
 
     /** Returns why the server may not be declared stopped; empty if it may, or if there is nothing to declare. */

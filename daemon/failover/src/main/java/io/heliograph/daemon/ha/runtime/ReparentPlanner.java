@@ -331,7 +331,7 @@ public final class ReparentPlanner {
      *
      * @param cluster as it is now; may be unmonitored
      * @param next the requested settings, for MySQL or MariaDB; the servers determine their
-     *     {@link FailoverPolicy#semiSync}
+     *     {@link FailoverPolicy#ackWait}
      * @param isForced whether to override ignorable blockers
      * @param problems receives each unmet requirement, one line each
      * @return {@link WriteOutcome.Refused} if there are problems

@@ -1,15 +1,16 @@
 package io.heliograph.daemon.ha.runtime;
 
+import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
-import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.SetupText;
 import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.topology.AckSenders;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
@@ -50,7 +51,6 @@ final class ServerRemoval {
 
     /**
      * @param cluster the state that the new settings were checked against
-     * @param next includes the replicas that are to send ACKs
      */
     ServerRemoval(
             RegisteredCluster cluster, ClusterSettings next, Supplier<ReplicatedState> state, WriteService writes) {
@@ -63,16 +63,16 @@ final class ServerRemoval {
     /**
      * A server that does not respond, or whose ACKs no other replica can replace, is removed at once, with a warning.
      *
-     * @param reader reads the servers of a cluster; called only if a semi-sync replica is removed
+     * @param reader reads the servers of a cluster; called only if a server is removed
      * @param isForced whether to remove a server that has not left the set in time, instead of refusing
      */
     WriteOutcome commit(Function<RegisteredCluster, ClusterView> reader, boolean isForced) {
-        List<HostPort> removed = union(
-                        cluster.policy().semiSync().servers(), cluster.roles().semiSyncSet())
-                .stream()
+        List<HostPort> removed = cluster.servers().stream()
                 .filter(server -> !next.servers().contains(server))
                 .toList();
-        if (removed.isEmpty() || !next.policy().isLossless()) {
+        if (removed.isEmpty()
+                || !cluster.policy().isLossless()
+                || !next.policy().isLossless()) {
             return writes.configure(cluster, next);
         }
         ClusterView before = reader.apply(cluster);
@@ -81,11 +81,7 @@ final class ServerRemoval {
                 : List.of();
         ClusterSettings expected = cluster.settings().orElseThrow();
         UnaryOperator<WriteOutcome> failed = UnaryOperator.identity();
-        if (!leaving.isEmpty()
-                && !cluster.policy()
-                        .semiSync()
-                        .servers()
-                        .containsAll(next.policy().semiSync().servers())) {
+        if (!leaving.isEmpty() && !cluster.servers().containsAll(next.servers())) {
             expected = withOldAndNewServers(expected);
             WriteOutcome added = writes.configure(cluster, expected);
             if (!(added instanceof WriteOutcome.Committed committed)) {
@@ -114,14 +110,17 @@ final class ServerRemoval {
 
     /** A new server counts, because it has just passed the checks of automatic failover. */
     private boolean hasReplacements(ClusterView view) {
-        SemiSync semiSync = next.policy().semiSync();
-        return semiSync.servers().stream()
+        return next.servers().stream()
                         .filter(server -> !cluster.servers().contains(server)
                                 || (view.get(server).receiving()
+                                        && cluster.master()
+                                                .address()
+                                                .equals(view.get(server).source())
+                                        && Candidates.hasUsableRelayLog(view.get(server))
                                         && !cluster.isInMaintenance(server, System.currentTimeMillis())
                                         && !cluster.roles().of(server).isDiverged()))
                         .count()
-                >= semiSync.requiredAcks();
+                >= next.policy().ackWait().requiredAcks();
     }
 
     /** Lets the new replicas enter the set before the old ones leave it. */
@@ -131,7 +130,7 @@ final class ServerRemoval {
             return current;
         }
         FailoverPolicy policy = current.policy();
-        SemiSync semiSync = policy.semiSync();
+
         Map<HostPort, String> dataCentres = new HashMap<>(next.placement().dataCentres());
         dataCentres.putAll(current.placement().dataCentres());
         return new ClusterSettings(
@@ -139,12 +138,8 @@ final class ServerRemoval {
                 servers,
                 new FailoverPolicy(
                         policy.mode(),
-                        new SemiSync(
-                                union(
-                                        semiSync.servers(),
-                                        next.policy().semiSync().servers()),
-                                semiSync.requiredAcks(),
-                                semiSync.timeoutMillis()),
+                        policy.ackWait(),
+                        policy.acksFrom(),
                         policy.isStrict(),
                         policy.maxDataLossMillis(),
                         union(policy.noPromote(), next.policy().noPromote()),

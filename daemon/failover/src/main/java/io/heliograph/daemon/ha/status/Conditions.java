@@ -240,7 +240,7 @@ public record Conditions(
         HostPort server = fault.server();
         if (!cluster.policy().isAutoRebuild() || fault.kind() != Condition.ERRANT_TRANSACTIONS || server == null) {
             return fault;
-        } else if (!cluster.roles().of(server).hasUnrefutedNoLossProof()) {
+        } else if (!AutoRebuild.isExpected(cluster, server)) {
             return fault.withFact(RebuildText.NOT_AUTOMATIC);
         } else if (!hasDonor.test(server)) {
             return fault.withFact(RebuildText.NO_HEALTHY_REPLICA);

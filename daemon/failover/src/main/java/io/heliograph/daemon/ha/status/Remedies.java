@@ -205,8 +205,11 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
         Remedy withoutAcks = cluster.policy().isStrict() && cluster.policy().isLossless()
                 ? Advice.commitAlone(alias())
                 : Advice.disableSemiSync(master(), at(master()).server());
-        return cluster.policy().semiSync().servers().stream()
-                .filter(server -> at(server).receiving()
+        return cluster.servers().stream()
+                .filter(server -> cluster.policy().isLossless()
+                        && master().equals(at(server).source())
+                        && Candidates.hasUsableRelayLog(at(server))
+                        && at(server).receiving()
                         && cluster.isInMaintenance(server, millis)
                         && !stateOf(server).isInSemiSyncSet())
                 .findFirst()

@@ -1,7 +1,6 @@
 package io.heliograph.daemon.ha.topology;
 
 import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
@@ -18,7 +17,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +43,7 @@ public final class Evidence {
     private final CancelledCommitDetector cancelledCommits = new CancelledCommitDetector();
     private Set<String> localNodes = Set.of();
     private Streak withoutSemiSync = new Streak();
+    private final ExtraClientDetector extraClient = new ExtraClientDetector();
     private @Nullable Moment alive;
     private @Nullable Moment silent;
 
@@ -59,6 +58,9 @@ public final class Evidence {
             return;
         }
         if (!server.equals(master)) {
+            if (status != null) {
+                extraClient.observeReplica(cluster.roles(), server, probe.with(status));
+            }
             if (probe.value().isDown()) {
                 unreachableSince.putIfAbsent(server, probe.received());
             } else {
@@ -97,9 +99,8 @@ public final class Evidence {
         positions.removeIf(each -> probe.sent().isAfter(each.sent().plus(retention)));
         positions.add(probe.with(position));
         RoleState roles = cluster.roles();
-        long known = Stream.concat(roles.semiSyncSet().stream(), roles.all(ServerState::isDeclaredStopped).stream())
-                .distinct()
-                .count();
+        long known = roles.all(SemiSyncReplicas::mayBeClient).size();
+        extraClient.observeMaster(roles, probe);
         withoutSemiSync.observe(
                 probe,
                 roles.isProtected()
@@ -130,7 +131,8 @@ public final class Evidence {
                         .map(Map.Entry::getKey)
                         .toList(),
                 localNodes,
-                cancelledCommits.last());
+                cancelledCommits.last(),
+                hadExtraClient());
     }
 
     public CancelledCommitDetector cancelledCommits() {
@@ -151,6 +153,11 @@ public final class Evidence {
     }
 
     public boolean mustEndProtection() {
-        return withoutSemiSync.heldFor(SEMI_SYNC_GRACE);
+        return withoutSemiSync.heldFor(SEMI_SYNC_GRACE) || extraClient.isConnected();
+    }
+
+    /** See {@link MasterEvidence#hadExtraClient}. */
+    public boolean hadExtraClient() {
+        return extraClient.mayHoldOnlyCopy();
     }
 }

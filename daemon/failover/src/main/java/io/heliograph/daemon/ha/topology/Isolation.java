@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param hasLocalNode whether a node with a login ran in the master's declared data centre at its last sign of life
  * @param hasNodeVanished whether a node that may be beside the master has vanished together with it
  * @param isRefusing whether the master's port refuses connections, which proves that it accepts no writes
+ * @param hasLocalReport whether a node in the master's declared data centre has reported in the last round
  */
-public record Isolation(boolean hasLocalNode, boolean hasNodeVanished, boolean isRefusing) {
+public record Isolation(boolean hasLocalNode, boolean hasNodeVanished, boolean isRefusing, boolean hasLocalReport) {
 
     /**
      * @param evidence of at least one node
@@ -33,9 +34,14 @@ public record Isolation(boolean hasLocalNode, boolean hasNodeVanished, boolean i
                 .localNodes();
         boolean hasLocalNode = dataCentreOfMaster(cluster) != null && !localNodes.isEmpty();
         if (contact == null) {
-            return new Isolation(hasLocalNode, false, false);
+            return new Isolation(hasLocalNode, false, false, false);
         }
-        return new Isolation(hasLocalNode, !contact.nodes().containsAll(localNodes), isRefusing(cluster, contact));
+        String dataCentre = dataCentreOfMaster(cluster);
+        return new Isolation(
+                hasLocalNode,
+                !contact.nodes().containsAll(localNodes),
+                isRefusing(cluster, contact),
+                dataCentre != null && !contact.nodesIn(dataCentre).isEmpty());
     }
 
     /**

@@ -221,7 +221,7 @@ public final class Replicas {
                 && !cluster.roles().of(source).isReplaced()
                 && !source.equals(cluster.master().address())
                 && cluster.servers().contains(source)
-                && !cluster.policy().semiSync().servers().contains(server);
+                && !cluster.roles().of(server).isInSemiSyncSet();
     }
 
     /** Whether a server is reachable and read-only, and has a source. */

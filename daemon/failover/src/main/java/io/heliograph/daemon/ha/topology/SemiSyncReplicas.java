@@ -2,7 +2,7 @@ package io.heliograph.daemon.ha.topology;
 
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.RoleState;
-import io.heliograph.daemon.db.Prerequisite.Use;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.fsm.RegisteredCluster;
@@ -27,7 +27,7 @@ public final class SemiSyncReplicas {
 
     /** Whether the commits of a master wait for as many ACKs, and for as long, as a lossless failover assumes. */
     public static boolean waitsForAcks(ServerStatus master, FailoverPolicy policy) {
-        return master.fencingAcks() >= policy.semiSync().requiredAcks() && !master.hasFallenBack();
+        return master.fencingAcks() >= policy.ackWait().requiredAcks() && !master.hasFallenBack();
     }
 
     /** The replicas that are connected to the master, with ACKs on. */
@@ -39,30 +39,20 @@ public final class SemiSyncReplicas {
                                 && view.get(server).server().isAcknowledging());
     }
 
-    /** Whether the policy wants ACKs from a server, and nothing rules them out. */
-    public static boolean isWanted(
-            RegisteredCluster cluster, RoleState state, HostPort server, ClusterView view, long millis) {
-        return cluster.policy().semiSync().servers().contains(server)
-                && !cluster.isInMaintenance(server, millis)
-                && !state.of(server).isDiverged()
-                && !state.isOutOfService(server)
-                && !new Prerequisites(cluster, view).rulesOut(Use.ACKS, server);
-    }
-
     /**
      * Whether enough other semi-sync replicas, none of them in maintenance, send ACKs. A lost connection does not
      * matter: the master may be dead.
      */
     public static boolean hasReplacement(RegisteredCluster cluster, ClusterView view, HostPort server, long millis) {
-        return cluster.roles().semiSyncSet().stream()
-                        .filter(other ->
-                                !other.equals(server) && isWanted(cluster, cluster.roles(), other, view, millis))
+        return AckSenders.of(cluster, view, millis).wanted().stream()
+                        .filter(other -> !other.equals(server)
+                                && cluster.roles().of(other).isInSemiSyncSet())
                         .map(view::get)
                         .filter(other -> cluster.master().address().equals(other.source())
                                 && Replicas.isReceiverStarted(other)
                                 && other.server().isAcknowledging())
                         .count()
-                >= cluster.policy().semiSync().requiredAcks();
+                >= cluster.policy().ackWait().requiredAcks();
     }
 
     /**
@@ -87,14 +77,22 @@ public final class SemiSyncReplicas {
      */
     public static boolean hasUnknownClients(RegisteredCluster cluster, ClusterView view) {
         RoleState state = cluster.roles();
+        // otherwise a member that is only trying to connect would explain the return of a vanished replica
+        boolean mustBeConnected = !state.all(ServerState::hasVanished).isEmpty();
         long explained = state.servers().keySet().stream()
                 .filter(server -> view.isReachable(server)
                         ? state.of(server).isInSemiSyncSet()
                                 && Replicas.isReceiverStarted(view.get(server))
+                                && (!mustBeConnected || view.get(server).isConnected())
                                 && view.get(server).server().maySendAcks()
-                        : state.of(server).isInSemiSyncSet() || state.of(server).isDeclaredStopped())
+                        : mayBeClient(state.of(server)))
                 .count();
         return view.get(cluster.master().address()).server().semiSyncClients() > explained;
+    }
+
+    /** Whether the log expects the master to count this server as a semi-sync replica. */
+    static boolean mayBeClient(ServerState server) {
+        return (server.isInSemiSyncSet() && !server.hasVanished()) || server.isDeclaredStopped();
     }
 
     /**
@@ -110,5 +108,12 @@ public final class SemiSyncReplicas {
             next = isLeaving ? next.with(server, its -> its.inSemiSyncSet(false)) : next;
         }
         return cluster.withRoles(next);
+    }
+
+    /** Whether the settings let this replica leave the semi-sync set by itself if it goes silent. */
+    public static boolean mayVanish(RegisteredCluster cluster, HostPort server) {
+        return !cluster.policy().isStrict()
+                && cluster.policy().ackWait().requiredAcks() == 1
+                && !cluster.roles().of(server).startsWithAcks();
     }
 }

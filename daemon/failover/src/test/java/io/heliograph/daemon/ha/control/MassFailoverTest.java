@@ -7,7 +7,6 @@ import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.SemiSync;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.condition.Condition;
@@ -69,7 +68,7 @@ class MassFailoverTest {
             servers.replicateFrom(servers.get(addresses.get(0)), 1);
             node.add("c" + i, Monitoring.Kind.MYSQL, addresses);
             node.setPolicy(
-                    "c" + i, FailoverPolicy.lossless(new SemiSync(addresses, 1, SimServers.DAY_MILLIS), List.of()));
+                    "c" + i, FailoverPolicy.lossless(new FailoverPolicy.AckWait(1, SimServers.DAY_MILLIS), List.of()));
         }
         runUntil(this::areAllProtected, Duration.ofSeconds(60));
         runFor(Duration.ofSeconds(10));

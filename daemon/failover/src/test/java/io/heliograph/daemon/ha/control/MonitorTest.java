@@ -7,7 +7,6 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.SemiSync;
 import io.heliograph.command.Verdict;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.GtidSet;
@@ -259,8 +258,7 @@ class MonitorTest {
         rounds(4);
         assertThat(status().worst().remedy().lastResort().command()).startsWith("heliograph failover orders");
 
-        SemiSync semiSync = new SemiSync(List.of(DB1, DB2, DB3), 1, 86_400_000);
-        node.setPolicy("orders", FailoverPolicy.lossless(semiSync, List.of()));
+        node.setPolicy("orders", FailoverPolicy.lossless(new FailoverPolicy.AckWait(1, 86_400_000), List.of()));
         rounds(4);
         assertThat(status().message()).contains("automatic failover is on");
     }

@@ -6,7 +6,6 @@ import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
-import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
@@ -171,7 +170,7 @@ class CandidatesTest {
                 null,
                 Map.of());
         view.computeIfPresent(REPLICA, (server, at) -> at.withStatus(slow));
-        FailoverPolicy automatic = FailoverPolicy.lossless(new SemiSync(List.of(), 1, 0), List.of());
+        FailoverPolicy automatic = FailoverPolicy.lossless(new FailoverPolicy.AckWait(1, 0), List.of());
         for (FailoverPolicy policy : List.of(FailoverPolicy.NONE, automatic)) {
             RegisteredCluster cluster = new RegisteredCluster(
                     "orders",

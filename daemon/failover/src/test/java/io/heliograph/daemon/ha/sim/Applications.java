@@ -121,8 +121,5 @@ final class Applications {
         lastAckTime = sim.now();
         lastAckServer = server;
         sim.safety.onAck(server, transaction);
-        if (!server.hasReleased(transaction)) {
-            sim.erasures.onAck(transaction);
-        }
     }
 }

@@ -5,6 +5,7 @@ import io.heliograph.command.LossFinding;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.sim.SimServer.Transaction;
 import io.heliograph.fsm.RegisteredCluster;
@@ -31,6 +32,9 @@ final class Erasures {
      */
     private final Set<SimServer> replacedWithoutLoss = new HashSet<>();
 
+    /** The replicas that had more than the new master at a lossless failover, and have not been erased since. */
+    private final Set<SimServer> leftBehind = new HashSet<>();
+
     private int count;
 
     Erasures(Simulation sim) {
@@ -50,8 +54,9 @@ final class Erasures {
     boolean isDueAutomatically(SimServer server) {
         SimServer master = sim.master();
         return sim.cluster().policy().isAutoRebuild()
-                && replacedWithoutLoss.contains(server)
-                && server.source() == null
+                && (server.source() == null ? replacedWithoutLoss.contains(server) : leftBehind.contains(server))
+                && !(sim.cluster().roles().of(server.address()).noLossProof()
+                        instanceof ServerState.NoLossProof.Refuted)
                 && server.missingOn(master).stream().noneMatch(server::hasPurged)
                 && sim.status().conditions().stream().noneMatch(each -> each.kind() == Condition.REBUILD_STALLED)
                 && sim.servers.all().stream()
@@ -81,6 +86,7 @@ final class Erasures {
     /** A restored group knows nothing of later failovers and rebuilds. */
     void onRestore() {
         replacedWithoutLoss.clear();
+        leftBehind.clear();
         erased.clear();
     }
 
@@ -111,6 +117,7 @@ final class Erasures {
                 "S7: an automatic rebuild erases released commits of " + server);
         erased.add(server);
         replacedWithoutLoss.remove(server);
+        leftBehind.remove(server);
         count++;
     }
 
@@ -127,10 +134,14 @@ final class Erasures {
                 && before.roles().isProtected();
         if (isLossless) {
             replacedWithoutLoss.add(old);
+            sim.servers.all().stream()
+                    .filter(each -> each.source() == old && each.hasMoreThan(sim.master()) && !each.isDelayed())
+                    .forEach(leftBehind::add);
         } else if (sim.master().isWritable()
                 || sim.cluster().reparentOrNull() == null
                 || sim.reparent().isFailover()) {
             replacedWithoutLoss.clear();
+            leftBehind.clear();
         }
     }
 }

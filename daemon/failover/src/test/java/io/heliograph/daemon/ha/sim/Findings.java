@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.LossFinding;
+import io.heliograph.command.ServerState;
 import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.fsm.RegisteredCluster;
 import java.util.ArrayList;
@@ -15,7 +16,7 @@ import java.util.stream.Stream;
  *   <li>They never get the finding <i>not acknowledged</i>.
  *   <li>If the count that shows them has survived until the fence, the finding is <i>possibly acknowledged</i>.
  *   <li>A master that has acknowledged no write without an ACK raises no alarm, unless it has restarted, or the
- *       operator has changed servers by hand.
+ *       operator has changed servers by hand. A vanished replica that returns with extra transactions also raises one.
  * </ol>
  */
 final class Findings {
@@ -33,7 +34,7 @@ final class Findings {
     }
 
     void onAck(SimServer server, SimServer.Transaction transaction) {
-        if (server.hasReleased(transaction)) {
+        if (server.hasReleased(transaction) || sim.safety.isOnlyOnVanishedReplica(transaction)) {
             releases.add(new Release(server, server.clientGeneration(), sim.now(), transaction));
         }
     }
@@ -62,6 +63,11 @@ final class Findings {
                 sim.check(
                         earlier instanceof NoLossProof.Refuted
                                 || server.hasAcknowledgedAlone
+                                || before.roles().all(ServerState::wasIgnoredByFailover).stream()
+                                        .anyMatch(replica -> sim.cluster()
+                                                .roles()
+                                                .of(replica)
+                                                .isDiverged())
                                 || sim.operator.mustTidy
                                 || !server.status()
                                         .runId()
@@ -93,7 +99,8 @@ final class Findings {
     private boolean hasEvidence(SimServer server) {
         return server.status().hasCommitsWithAck()
                 && lostOn(server)
-                        .anyMatch(each -> each.clientGeneration == server.clientGeneration()
+                        .anyMatch(each -> server.hasReleased(each.transaction)
+                                && each.clientGeneration == server.clientGeneration()
                                 && sim.now() - each.time > READ_AGE_MILLIS);
     }
 }

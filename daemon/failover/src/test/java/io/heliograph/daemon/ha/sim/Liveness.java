@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.sim;
 
+import io.heliograph.command.AcksFrom;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Rebuild;
@@ -38,14 +39,16 @@ import org.jspecify.annotations.Nullable;
  *   <dt>L2<dd>After any failure, a cluster that has no writable master, or is not protected, shows the cause. An
  *       operator who runs its command, or repairs the server that it names, gets the cluster protected.
  *   <dt>L3<dd>After ordinary failures, the cluster becomes protected again without any command or repair, and each
- *       running server has the settings of its role. An asynchronous cluster becomes ready. There are three exceptions,
- *       which the status must show: a cooldown, the group's limit, and a server that waits for a manual rebuild.
+ *       running server has the settings of its role. It is ready if a master and a candidate remain. The status must
+ *       show each exception: a cooldown, the group's limit, a silent replica that may not vanish, and a server that
+ *       waits for a manual rebuild.
  * </dl>
  *
  * <h2>Exemptions, each only while the product shows its warning</h2>
  *
  * <ol>
- *   <li>L1 accepts a blocked failover after the {@link Warning} {@code NO_DONOR} or {@code LAGGING_REPLICA}.
+ *   <li>L1 accepts a blocked failover after the {@link Warning} {@code NO_DONOR}, {@code VANISHED_NEIGHBOUR} or {@code
+ *       LAGGING_REPLICA}.
  *   <li>L1 adds a minute after the warning {@code SLOW_DETECTION}.
  *   <li>After the warning {@code WRITES_BLOCKED}, the new master need only be writable. The same applies to a strict
  *       cluster whose replicas cannot reach each other. Its status must say {@code writes-blocked} afterwards.
@@ -189,7 +192,8 @@ final class Liveness {
                                 Math.max(ACK_TIMEOUT_MILLIS, sim.setup.ackTimeoutMillis) + slowestAckMillis()));
         if (!isReplacedInTime && !isBlockedByCutBetweenReplicas(old)) {
             sim.check(
-                    (ready.has(Warning.Kind.NO_DONOR) && offersForcedFailover())
+                    ((ready.has(Warning.Kind.NO_DONOR) || ready.has(Warning.Kind.VANISHED_NEIGHBOUR))
+                                    && offersForcedFailover())
                             || (ready.has(Warning.Kind.LAGGING_REPLICA) && isWaitingForLaggingReplica(old)),
                     "L1: readiness said ready, but no replica has replaced the master in time");
             return true;
@@ -203,7 +207,8 @@ final class Liveness {
                 ready.candidates().contains(sim.master().address()) || inMaintenance.contains(sim.master()),
                 "L1: " + sim.master() + " was promoted, but readiness listed only " + ready.candidates());
         sim.check(
-                candidate.missingOn(sim.master()).stream().allMatch(each -> !old.has(each)),
+                !sim.leader().reaches(candidate)
+                        || candidate.missingOn(sim.master()).stream().allMatch(each -> !old.has(each)),
                 "L1: " + sim.master() + " was promoted, but has less than " + candidate);
         return true;
     }
@@ -420,8 +425,11 @@ final class Liveness {
             return "a rebuild is running";
         }
         List<SimServer> usable = usableServers(down);
-        if (!isProtected() && !needsManualRebuild(usable) && !isOnlyInCooldown()) {
+        if (canProtect(usable) && sim.cluster().policy().isLossless() && !isProtected()) {
             return "the cluster is not protected: " + sim.status();
+        }
+        if (canFailOver(usable) && !isReadyOrExempt(down)) {
+            return "the cluster is not ready: " + sim.status();
         }
         return replicaDifference(usable);
     }
@@ -451,12 +459,24 @@ final class Liveness {
         return sim.status().readiness() instanceof Readiness.Ready;
     }
 
-    /** A cooldown keeps an asynchronous cluster from being ready. It does not affect the protection by semi-sync. */
-    private boolean isOnlyInCooldown() {
-        return !sim.cluster().policy().isLossless()
-                && sim.status().has(Condition.FAILOVER_UNAVAILABLE)
-                && sim.status().readiness() instanceof Readiness.Blocked blocked
-                && blocked.blockers().stream().allMatch(each -> each.kind() == Blocker.Kind.COOLDOWN);
+    /** Whether these servers include a candidate, and enough replicas for the master's ACKs. */
+    boolean canFailOver(List<SimServer> usable) {
+        return canProtect(usable) && usable.stream().filter(this::isPromotable).count() > 1;
+    }
+
+    /** Whether this server, which stays down, can remain in the semi-sync set until the operator acts. */
+    boolean mayStayInSet(SimServer down) {
+        return (sim.setup.isStrict || sim.setup.requiredAcks > 1) && down.state() != SimServer.State.KILLED;
+    }
+
+    private boolean isReadyOrExempt(Set<SimServer> down) {
+        return isReady()
+                || (sim.status().has(Condition.FAILOVER_UNAVAILABLE)
+                        && sim.status().readiness() instanceof Readiness.Blocked blocked
+                        && blocked.blockers().stream()
+                                .allMatch(each -> each.kind() == Blocker.Kind.COOLDOWN
+                                        || (each.kind() == Blocker.Kind.UNSEEN_REPLICA
+                                                && down.stream().anyMatch(this::mayStayInSet))));
     }
 
     /**
@@ -558,13 +578,40 @@ final class Liveness {
             }
             if (each != master
                     && sim.setup.ackTimeoutMillis == 0
-                    && each.isAcknowledging()
-                            != cluster.policy().semiSync().servers().contains(each.address())
+                    && hasWrongAcks(each, servers)
                     && cluster.policy().isAutomatic()) {
                 return each + (each.isAcknowledging() ? " sends" : " does not send") + " ACKs";
             }
         }
         return "";
+    }
+
+    /** A replica that is never promoted may send ACKs only if too few others do. */
+    private boolean hasWrongAcks(SimServer replica, List<SimServer> servers) {
+        List<SimServer> senders = expectedSenders(servers);
+        if (senders.contains(replica) && !isPromotable(replica)) {
+            return replica.isAcknowledging()
+                    && senders.stream().filter(this::isPromotable).count() > sim.setup.requiredAcks;
+        }
+        return replica.isAcknowledging() != senders.contains(replica);
+    }
+
+    /** Those of these servers from which the settings allow ACKs. */
+    List<SimServer> expectedSenders(List<SimServer> servers) {
+        SimServer master = sim.master();
+        List<SimServer> direct = servers.stream()
+                .filter(each -> sim.setup.requiredAcks > 0 && each.source() == master && !each.isDelayed())
+                .toList();
+        List<SimServer> distant = direct.stream()
+                .filter(each -> !sim.setup.areNeighbours(each, master))
+                .toList();
+        return sim.setup.acksFrom == AcksFrom.OTHER_DATA_CENTRE && distant.size() >= sim.setup.requiredAcks
+                ? distant
+                : direct;
+    }
+
+    boolean isPromotable(SimServer server) {
+        return !sim.setup.noPromote.contains(server.index() + 1);
     }
 
     /** Some clusters have no replica that could be promoted. */

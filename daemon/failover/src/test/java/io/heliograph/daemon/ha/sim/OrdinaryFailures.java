@@ -7,8 +7,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Two or three ordinary failures in a row, each followed by the check of L3. Only the state before a failure decides
@@ -16,8 +18,9 @@ import java.util.SplittableRandom;
  *
  * <ul>
  *   <li>The cluster is protected. Servers may still be down or diverged since an earlier failure.
- *   <li>The master fails only if readiness says <i>ready</i>.
- *   <li>A server stays down only if it fails alone, and the others are enough to protect the cluster.
+ *   <li>The master fails only if the settings and the remaining servers promise a failover. Readiness must then agree.
+ *   <li>A server, a node or a data centre may stay down if a server that can accept writes remains. At most one node is
+ *       down at a time. The master stays down only if no replica that sends ACKs fails with it.
  * </ul>
  */
 final class OrdinaryFailures {
@@ -42,6 +45,9 @@ final class OrdinaryFailures {
 
     /** The servers that stay down, each with the action that brings it back. */
     private final Map<SimServer, Runnable> down = new LinkedHashMap<>();
+
+    /** Brings back the node that stays down, and its data centre if that has failed; null while all nodes are up. */
+    private @Nullable Runnable restoreNode;
 
     private boolean isHealing;
 
@@ -110,10 +116,12 @@ final class OrdinaryFailures {
 
     /** The operator rebuilds diverged servers only after L3 has held without that. */
     private void restoreAllServers() {
-        if (!down.isEmpty()) {
+        if (!down.isEmpty() || restoreNode != null) {
             sim.trace("END of the failures of " + down.keySet());
             down.values().forEach(Runnable::run);
             down.clear();
+            Optional.ofNullable(restoreNode).ifPresent(Runnable::run);
+            restoreNode = null;
             checkHealing();
         }
         endCooldown();
@@ -157,24 +165,71 @@ final class OrdinaryFailures {
     }
 
     private void fail() {
-        boolean mayMasterFail = liveness.isReady();
+        boolean mayMasterFail = isFailoverPromised();
+        sim.expect("L3: the cluster is ready", NOTICE_MILLIS, () -> !mayMasterFail || liveness.isReady());
         SimServer server = victim(mayMasterFail);
         boolean isPostponed = oneIn(5);
         if (isPostponed) {
             sim.operator.pause(oneIn(2) ? null : faults.any(presentServers()), faults.any(DURATIONS));
         }
         int scope = random.nextInt(10);
-        if (scope == 0) {
-            endLater(inject(faults.any(OF_NODE), server));
+        if (scope == 0 && restoreNode == null) {
+            Runnable end = inject(faults.any(OF_NODE), server);
+            if (oneIn(2)) {
+                restoreNode = end;
+            } else {
+                endLater(end);
+            }
         } else if (scope == 1 && mayMasterFail) {
             sim.trace("FAULT: " + presentServers() + " crash");
             endLater(faults.crash(presentServers()));
         } else if (scope == 2) {
             endLater(inject(Kind.RESTART_SERVER, server));
-        } else if (scope < 5 && mayMasterFail && !sharesDataCentreWithDownServer(server)) {
-            endLater(inject(faults.any(OF_DATA_CENTRE), server));
+        } else if (scope < 6 && mayMasterFail && restoreNode == null && !sharesDataCentreWithDownServer(server)) {
+            failDataCentre(server, isPostponed);
         } else {
             failServer(server, isPostponed);
+        }
+    }
+
+    /** Decided without the product's readiness. Only the end of the cooldown comes from the log. */
+    private boolean isFailoverPromised() {
+        boolean hasLocalWitness = sim.setup.hasDeclaredNodes && restoreNode == null;
+        return liveness.canFailOver(liveness.usableServers(down.keySet()))
+                && sim.cluster().restrictions().cooldownUntil() < sim.leader().wallMillis()
+                && down.keySet().stream().noneMatch(liveness::mayStayInSet)
+                && (sim.setup.requiredAcks == 0 || hasLocalWitness || !sharesDataCentreWithDownServer(sim.master()));
+    }
+
+    /** Whether applications can still write if these servers stay down, too. */
+    private boolean survivesWithout(List<SimServer> victims) {
+        Set<SimServer> lost = new HashSet<>(down.keySet());
+        lost.addAll(victims);
+        List<SimServer> rest = liveness.usableServers(lost);
+        return rest.stream().anyMatch(liveness::isPromotable) && (!sim.setup.isStrict || liveness.canProtect(rest));
+    }
+
+    private void failDataCentre(SimServer server, boolean isPostponed) {
+        List<SimServer> there = presentServers().stream()
+                .filter(each -> sim.setup.areNeighbours(each, server))
+                .toList();
+        Kind kind = faults.any(OF_DATA_CENTRE);
+        boolean hasMaster = there.contains(sim.master());
+        boolean losesSender = liveness.expectedSenders(liveness.usableServers(down.keySet())).stream()
+                .anyMatch(there::contains);
+        // an isolated asynchronous master would keep serving its own application
+        boolean staysWritable = sim.setup.requiredAcks == 0 && kind == Kind.ISOLATE_DATA_CENTRE;
+        if (!survivesWithout(there) || (hasMaster && (losesSender || staysWritable)) || oneIn(3)) {
+            endLater(inject(kind, server));
+            return;
+        }
+        Runnable failure = () -> {
+            restoreNode = inject(kind, server);
+            there.forEach(each -> down.put(each, () -> {}));
+            sim.trace("the data centre of " + there + " stays down");
+        };
+        if (!hasMaster || isPostponed || !liveness.checkFailover(failure)) {
+            failure.run();
         }
     }
 
@@ -191,19 +246,15 @@ final class OrdinaryFailures {
 
     /** The return of that data centre would end the earlier failure, too. */
     private boolean sharesDataCentreWithDownServer(SimServer server) {
-        List<Integer> dataCentres = sim.setup.dataCentres;
-        return down.keySet().stream()
-                .anyMatch(each -> dataCentres.get(each.index()).equals(dataCentres.get(server.index())));
+
+        return down.keySet().stream().anyMatch(each -> sim.setup.areNeighbours(each, server));
     }
 
     private void failServer(SimServer server, boolean isPostponed) {
-        Set<SimServer> lost = new HashSet<>(down.keySet());
-        lost.add(server);
         Kind kind = faults.any(OF_SERVER);
         // the checks need an application that reaches the master
-        boolean staysDown = kind != Kind.ISOLATE_SERVER_WITH_APPLICATION
-                && liveness.canProtect(liveness.usableServers(lost))
-                && !oneIn(5);
+        boolean staysDown =
+                kind != Kind.ISOLATE_SERVER_WITH_APPLICATION && survivesWithout(List.of(server)) && !oneIn(5);
         if (!staysDown && oneIn(2)) {
             endLater(inject(kind, server));
             return;

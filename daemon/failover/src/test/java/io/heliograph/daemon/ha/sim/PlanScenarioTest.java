@@ -52,6 +52,7 @@ class PlanScenarioTest extends Scenario {
                         view,
                         stage,
                         fence,
+                        Situation.IgnoredReplicas.NONE,
                         DataLoss.of(List.of()),
                         Candidates.Observations.NONE,
                         sim.leader().wallMillis()),

@@ -44,6 +44,12 @@ final class RandomHistory {
         if (profile == Profile.ORDINARY) {
             OrdinaryFailures.allowFailover(setup);
         }
+        if (profile == Profile.ORDINARY && setup.versions.size() == 3 && seed % 11 < 3) {
+            setup.dataCentre(2, 0).dataCentre(3, 0);
+        }
+        if (seed % 17 < 11) {
+            setup.acksFromOtherDataCentre();
+        }
         setup.hasDeclaredNodes = seed % 4 != 0;
         setup.showsHeartbeats = seed % 5 != 0;
         if (seed % 7 == 3) {
@@ -90,7 +96,8 @@ final class RandomHistory {
     private Setup setup() {
         boolean isMariaDb = random.nextBoolean();
         boolean isSemiSync = random.nextBoolean() || (profile.isFocused() && !oneIn(3));
-        int count = List.of(isSemiSync ? 3 : 2, 3, 3, 4, 4, 5).get(random.nextInt(6));
+        int count = List.of(isSemiSync && profile != Profile.ORDINARY ? 3 : 2, 3, 3, 4, 4, 5)
+                .get(random.nextInt(6));
         String version = isMariaDb ? SimServer.MARIADB : SimServer.MYSQL;
         Setup setup = isSemiSync ? Setup.semiSync(version, count) : Setup.asynchronous(version, count);
         if (count > 3 && oneIn(3)) {

@@ -26,6 +26,8 @@ final class RareStates {
                     Map.entry("in the set", ServerState::isInSemiSyncSet),
                     Map.entry("unverified", ServerState::isUnverified),
                     Map.entry("starts with ACKs", ServerState::startsWithAcks),
+                    Map.entry("vanished", ServerState::hasVanished),
+                    Map.entry("ignored by a failover", ServerState::wasIgnoredByFailover),
                     Map.entry("declared stopped", ServerState::isDeclaredStopped),
                     Map.entry("replaced", ServerState::isReplaced),
                     Map.entry("unfenced", ServerState::isUnfenced),

@@ -50,6 +50,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>Writes are not protected after the operator has turned semi-sync off. {@link Warnings}: readiness is blocked,
  *       with a condition.
  *   <li>A commit that its server has released without an ACK may be lost. {@link Findings} checks how that is reported.
+ *   <li>A write that only a vanished replica has acknowledged may be lost, if that replica has regained the master
+ *       after the nodes last saw the master. Readiness must have the warning {@code VANISHED_REPLICA}, and {@link
+ *       Findings} applies.
  * </ol>
  *
  * <h2>What no node can know in time</h2>
@@ -78,6 +81,7 @@ final class Safety {
 
     static final long FENCE_MILLIS = 8_000;
     static final long NOTICE_MILLIS = 3_000;
+    private static final long PROBE_INTERVAL_MILLIS = 1_100;
     private static final long FLUSH_NOTICE_MILLIS = 2_000;
     private static final long PURGE_NOTICE_MILLIS = 11_000;
 
@@ -139,6 +143,12 @@ final class Safety {
     /** Whether a leader could have noticed that each server, as the master, has stopped flushing its commits. */
     private final boolean[] isKnownNotToFlush = new boolean[SimServers.MAX_SERVERS];
 
+    /** When a node of the quorum could last probe each server. */
+    private final long[] visibleAt = new long[SimServers.MAX_SERVERS];
+
+    /** For each write that only a vanished replica has acknowledged, when that replica had regained the master. */
+    private final Map<SimServer.Transaction, Long> regainedAt = new HashMap<>();
+
     private long term;
     private int lostWrites;
 
@@ -164,11 +174,23 @@ final class Safety {
     // ---- applications
 
     void onAck(SimServer server, SimServer.Transaction transaction) {
+        List<SimServer> senders =
+                server.lastAcks.stream().mapToObj(index -> sim.db(index + 1)).toList();
+        if (!senders.isEmpty()
+                && senders.stream()
+                        .map(each -> sim.cluster().roles().of(each.address()))
+                        .allMatch(each ->
+                                each.wasIgnoredByFailover() || (each.hasVanished() && !each.isInSemiSyncSet()))) {
+            regainedAt.put(transaction, senders.get(0).connectedAt);
+        }
         findings.onAck(server, transaction);
-        if (server.hasReleased(transaction)) {
+        if (server.hasReleased(transaction) || (isOnlyOnVanishedReplica(transaction) && server != current())) {
             return;
         }
         losses.onAck(transaction);
+        if (!isOnlyOnVanishedReplica(transaction)) {
+            sim.erasures.onAck(transaction);
+        }
         withoutSemiSync = server == withoutSemiSync && server.waitsForAcks() ? null : withoutSemiSync;
         boolean isProtected = sim.setup.requiredAcks > 0 && server != withoutSemiSync;
         if (server == sim.master() && isProtected && !server.waitsForAcks()) {
@@ -182,12 +204,8 @@ final class Safety {
         wasProtected = sim.cluster().roles().isProtected()
                 || (wasProtected && sim.cluster().policy().isStrict());
         if (server == current()) {
-            boolean isVisible = sim.nodes.stream()
-                    .anyMatch(node -> node.reaches(server)
-                            && sim.log.isInQuorum(node)
-                            && (!node.dropsInboundQueries || node == sim.leader())
-                            && (!sim.leader().dropsOutboundQueries || node == sim.leader()));
-            acks.add(new Ack(transaction, isVisible, isProtected));
+
+            acks.add(new Ack(transaction, isVisible(server), isProtected));
         } else if (!current().has(transaction)) {
             lostWrites++;
             losses.onAckAfterFailover(server, transaction);
@@ -199,8 +217,24 @@ final class Safety {
         }
     }
 
+    private boolean isVisible(SimServer server) {
+        return sim.nodes.stream()
+                .anyMatch(node -> node.reaches(server)
+                        && sim.log.isInQuorum(node)
+                        && (!node.dropsInboundQueries || node == sim.leader())
+                        && (!sim.leader().dropsOutboundQueries || node == sim.leader()));
+    }
+
+    boolean isOnlyOnVanishedReplica(SimServer.Transaction transaction) {
+        return regainedAt.containsKey(transaction);
+    }
+
     /** S4: the table of what the leader owns. */
     private void checkOwnership(SimNode node, RegisteredCluster known, HostPort server, Operation<?> operation) {
+        if (operation instanceof Operation.StopReceiver
+                && known.roles().of(server).wasIgnoredByFailover()) {
+            return; // part of the fence of a replaced master
+        }
         String change = "S4: " + node + " starts " + operation + " on " + server;
         sim.check(
                 !known.isDemoting()
@@ -356,7 +390,12 @@ final class Safety {
         sim.check(reparent.isFailover(), problem);
         boolean isUnnoticed = next == current() && !next.flushesCommits && !isKnownNotToFlush[next.index()];
         if (!isOperators && !isUnnoticed && sim.setup.requiredAcks > 0) {
-            sim.check(lost.stream().noneMatch(Ack::isProtected), problem);
+            sim.check(
+                    lost.stream()
+                            .filter(Ack::isProtected)
+                            .allMatch(ack -> regainedAt.getOrDefault(ack.transaction(), 0L)
+                                    > Math.max(0, visibleAt[current().index()] - PROBE_INTERVAL_MILLIS)),
+                    problem);
             return;
         }
         long millis = lost.stream().filter(Ack::isVisible).count() * Applications.WRITE_MILLIS;
@@ -542,6 +581,17 @@ final class Safety {
         } else if (effect instanceof Effect.Show show
                 && show.status() != null
                 && show.status().readiness() instanceof Readiness.Ready ready) {
+            sim.check(
+                    node != sim.log.leader()
+                            || node.state()
+                                    .clusters()
+                                    .get(Simulation.ALIAS)
+                                    .orElseThrow()
+                                    .roles()
+                                    .all(ServerState::hasVanished)
+                                    .isEmpty()
+                            || ready.has(Warning.Kind.VANISHED_REPLICA),
+                    "S2: readiness does not name the vanished replica");
             Long bound = ready.worstCaseLossMillis();
             sim.check(
                     sim.setup.requiredAcks > 0
@@ -577,6 +627,7 @@ final class Safety {
                     || server.isDiskFull()) {
                 onInterference(server, 0);
             }
+            visibleAt[server.index()] = isVisible(server) ? sim.now() : visibleAt[server.index()];
             trackFlushing(server);
             if (server.isWritable() && replaced.containsKey(server) && server != sim.master()) {
                 sim.check(

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.sim;
 
+import io.heliograph.command.AcksFrom;
 import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
@@ -14,6 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
 
 /** The cluster that a {@link Simulation} starts with. Servers are numbered from 1, and {@code db1} is the master. */
 final class Setup {
@@ -25,6 +27,10 @@ final class Setup {
     final Set<Integer> unmonitored = new TreeSet<>();
     final Map<Integer, Integer> intermediateMasters = new TreeMap<>();
     int requiredAcks;
+
+    @Nullable
+    AcksFrom acksFrom = AcksFrom.ANY;
+
     long maxDataLossMillis;
     /** The semi-sync timeout of an asynchronous cluster; 0 if it has no semi-sync. */
     long ackTimeoutMillis;
@@ -99,6 +105,15 @@ final class Setup {
     Setup stallTimeout(long millis) {
         timing = new FailoverPolicy.Timing(timing.delayMillis(), millis, timing.cooldownMillis());
         return this;
+    }
+
+    Setup acksFromOtherDataCentre() {
+        acksFrom = AcksFrom.OTHER_DATA_CENTRE;
+        return this;
+    }
+
+    boolean areNeighbours(SimServer one, SimServer other) {
+        return dataCentres.get(one.index()).equals(dataCentres.get(other.index()));
     }
 
     Setup strict() {
@@ -215,7 +230,8 @@ final class Setup {
 
     @Override
     public String toString() {
-        return "versions " + versions + ", data centres " + dataCentres + ", ACKs " + requiredAcks + ", maximum loss "
+        return "versions " + versions + ", data centres " + dataCentres + ", ACKs " + requiredAcks + " from "
+                + acksFrom + ", maximum loss "
                 + maxDataLossMillis + " ms, " + (isAutomatic ? "automatic" : "manual") + ", no-promote " + noPromote
                 + ", delayed " + delayed + ", below " + intermediateMasters + ", same DC only " + isSameDcOnly
                 + ", strict " + isStrict + ", rebuild " + canRebuild

@@ -92,6 +92,9 @@ public final class SimExecution<T> {
             });
         } else if (operation instanceof Operation.SetSemiSync set) {
             add("set semi-sync " + set.isEnabled(), () -> server.setWaitsForAcks(set.isEnabled()));
+        } else if (operation instanceof Operation.KillDumpThread kill) {
+            SimServer replica = server.servers().get(kill.replica());
+            add("kill the dump thread", () -> result = !replica.sharesHost && server.killDumpThread(replica));
         } else if (operation instanceof Operation.WriteMarker) {
             commit("write a marker", QUERY_TIMEOUT_MILLIS, () -> {});
             add("read the position", () -> result = server.status().executed());

@@ -9,7 +9,6 @@ import io.heliograph.command.Placement;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.SemiSync;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.GtidSet;
@@ -135,9 +134,11 @@ final class SimOperator {
         FailoverPolicy policy = setup.requiredAcks == 0
                 ? FailoverPolicy.asynchronous(setup.maxDataLossMillis, noPromote)
                 : FailoverPolicy.lossless(
-                        new SemiSync(addresses(setup::sendsAcks), setup.requiredAcks, SimServers.DAY_MILLIS),
-                        noPromote);
-        return policy.withTiming(setup.timing).withStrict(setup.isStrict).withAutoRebuild(setup.isAutoRebuild);
+                        new FailoverPolicy.AckWait(setup.requiredAcks, SimServers.DAY_MILLIS), noPromote);
+        return policy.withTiming(setup.timing)
+                .withAcksFrom(setup.acksFrom)
+                .withStrict(setup.isStrict)
+                .withAutoRebuild(setup.isAutoRebuild);
     }
 
     boolean configure(UnaryOperator<ClusterSettings> change) {

@@ -48,6 +48,9 @@ public final class SimServer {
     /** InnoDB flushes its redo log at least this often ({@code innodb_flush_log_at_timeout}). */
     private static final long FLUSH_INTERVAL_MILLIS = 1_000;
 
+    /** Linux gives up on a silent peer after about this time ({@code tcp_retries2}). */
+    private static final long TCP_TIMEOUT_MILLIS = 900_000;
+
     private static final long FIRST_RUN = 1_700_000_000;
     private static final long DEFAULT_CONNECT_RETRY_MILLIS = 60_000;
 
@@ -202,6 +205,13 @@ public final class SimServer {
 
     // as a master
     private final List<Commit> waiting = new ArrayList<>();
+
+    /** The semi-sync replicas that have a dump thread here, and when each last responded. */
+    private final Map<SimServer, Long> dumpThreads = new HashMap<>();
+
+    /** The indexes of the replicas that have acknowledged the commit that completed last. */
+    BitSet lastAcks = new BitSet();
+
     private boolean waitsForAcks;
     private boolean waitsWithoutReplicas = true;
     private boolean hasFallenBack;
@@ -235,6 +245,7 @@ public final class SimServer {
     /** The position after the last transaction that this connection has transferred. */
     private int acknowledgedPosition;
 
+    long connectedAt;
     private long lastHeard;
     private long nextConnect;
     private long connectMillis;
@@ -247,6 +258,9 @@ public final class SimServer {
     final SimConnectionLimit connectionLimit = new SimConnectionLimit();
     /** Whether a firewall rejects the nodes' queries, so that its port seems closed. */
     boolean rejectsNodes;
+
+    /** Whether another replica has its host, so that a master cannot tell their dump threads apart. */
+    boolean sharesHost;
 
     boolean flushesCommits = true;
     boolean truncatesAtRecovery;
@@ -436,6 +450,7 @@ public final class SimServer {
         if (!isRunning()) {
             return;
         }
+        dumpThreads.keySet().removeIf(replica -> !hasDumpThreadOf(replica));
         if (hasFallenBack) {
             hasFallenBack = semiSyncReplicas(binlog.size()) < requiredAcks;
         }
@@ -460,6 +475,7 @@ public final class SimServer {
 
     private void complete(Commit commit) {
         committed[commit.transaction.origin()] = commit.transaction.number();
+        lastAcks = commit.acks;
         if (commit.client != null) {
             hasAcknowledgedAlone |= commit.acks.cardinality() < requiredAcks;
             commit.client.accept(commit.transaction);
@@ -473,6 +489,33 @@ public final class SimServer {
             count += each.isConnectedTo(this) && each.isReceiverSemiSync && each.sourcePosition >= position ? 1 : 0;
         }
         return count;
+    }
+
+    /** A master keeps counting a semi-sync replica until that host resets the connection, or TCP gives up. */
+    private boolean hasDumpThreadOf(SimServer replica) {
+        Long respondedAt = dumpThreads.get(replica);
+        if (respondedAt == null) {
+            return false;
+        }
+        boolean isSilent = replica.state == State.FROZEN
+                || replica.state == State.POWERED_OFF
+                || !servers.isConnected(replica, this);
+        return isSilent
+                ? servers.now() - respondedAt < TCP_TIMEOUT_MILLIS
+                : replica.isConnectedTo(this) && replica.isReceiverSemiSync;
+    }
+
+    private int semiSyncClients() {
+        return (int) dumpThreads.keySet().stream().filter(this::hasDumpThreadOf).count();
+    }
+
+    /** Returns false if this semi-sync replica has none. */
+    boolean killDumpThread(SimServer replica) {
+        boolean exists = dumpThreads.remove(replica) != null;
+        if (exists && replica.source == this) {
+            replica.sourceRun = 0;
+        }
+        return exists;
     }
 
     /** Whether the transaction is in its binary log. */
@@ -554,6 +597,9 @@ public final class SimServer {
         }
         if (receiver == Receiver.CONNECTED) {
             lastHeard = now;
+            if (isReceiverSemiSync) {
+                from.dumpThreads.put(this, now);
+            }
             timeline = from.timeline;
             readBinlog(from, limit);
             // a source sends heartbeats only while it has no event to send, and they do not overtake one
@@ -618,6 +664,7 @@ public final class SimServer {
         receiverError = "";
         attempts = 0;
         sourceRun = from.run;
+        connectedAt = servers.now();
         rotateRelayLog();
         sourcePosition = 0;
         acknowledgedPosition = 0;
@@ -1263,6 +1310,7 @@ public final class SimServer {
             preparedAtCrash = Math.max(waiting.size(), recentWrites.isEmpty() ? 0 : 1);
         }
         state = next;
+        dumpThreads.clear();
         hasGlobalLock = false;
         isWritable = false;
         lock();
@@ -1606,7 +1654,7 @@ public final class SimServer {
     private Map<String, String> settings(boolean isProbe) {
         boolean isFallenBack = !waitsForAcks || hasFallenBack;
         List<Object> now = List.of(
-                semiSyncReplicas(0),
+                semiSyncClients(),
                 waiting.size(),
                 isFallenBack,
                 isAcknowledging(),
@@ -1630,7 +1678,7 @@ public final class SimServer {
             settings.put(master + "timeout", Long.toString(ackTimeoutMillis));
             settings.put(master + "wait_point", "AFTER_SYNC");
             settings.put(master + "wait_no_" + replica, waitsWithoutReplicas ? "ON" : "OFF");
-            settings.put(master + "clients", Integer.toString(semiSyncReplicas(0)));
+            settings.put(master + "clients", Integer.toString(semiSyncClients()));
             settings.put(master + "wait_sessions", Integer.toString(waiting.size()));
             settings.put(master + "status", isFallenBack ? "OFF" : "ON");
             settings.put("rpl_semi_sync_" + replica + "_status", isAcknowledging() ? "ON" : "OFF");

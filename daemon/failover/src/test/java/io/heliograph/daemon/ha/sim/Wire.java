@@ -36,7 +36,8 @@ final class Wire {
                 each.silentMillis(),
                 each.downBefore(),
                 each.localNodes(),
-                each.released()));
+                each.released(),
+                each.hadExtraClient()));
         return new Report(
                 report.kinds(),
                 report.differences(),

@@ -58,7 +58,7 @@ class ReadTrafficTest {
                 FailoverPolicy.manual(List.of(DB2)),
                 null,
                 new FailoverRestrictions(
-                        List.of(new FailoverRestrictions.Pause(DB2, MAINTENANCE_UNTIL, "", "")), 0, null),
+                        List.of(new FailoverRestrictions.Pause(DB2, MAINTENANCE_UNTIL, "", "")), 0, null, 0),
                 false,
                 Tenure.NONE);
         return ReadTraffic.problem(cluster, server, Replicas.view(cluster, view), Set.of(), 5_000, millis);

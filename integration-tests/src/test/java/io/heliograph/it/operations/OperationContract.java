@@ -8,7 +8,9 @@ import io.heliograph.daemon.db.Operation.Acks;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.Outcome.State;
 import io.heliograph.daemon.ha.sim.SimServers;
+import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -303,6 +305,44 @@ abstract class OperationContract extends ServerContract {
 
         assertThat(servers.read(2).sources()).isEmpty();
         commit(2);
+    }
+
+    // ---- KillDumpThread
+
+    @Test
+    void when_the_dump_thread_of_a_silent_replica_is_killed_then_the_master_does_not_count_it_until_it_returns() {
+        enableSemiSync();
+        succeed(2, new Operation.ConfigureReplica(Acks.ON, true));
+        commit(1);
+        Operation<Boolean> kill = new Operation.KillDumpThread(servers.address(2), List.of());
+        servers.freeze(2);
+        try {
+            CompletableFuture<Boolean> waiting = beginWaitingCommit(1);
+            assertThat(servers.read(1).semiSyncClients()).isOne();
+
+            assertThat(run(1, kill)).isEqualTo(Outcome.ok(true));
+
+            servers.eventually(
+                    () -> assertThat(servers.read(1).semiSyncClients()).isZero());
+            servers.eventually(() -> assertThat(run(1, kill)).isEqualTo(Outcome.ok(false)));
+            assertThat(servers.hasWaitingCommit(1)).isTrue();
+            assertThat(waiting).isNotDone();
+        } finally {
+            servers.thaw(2);
+        }
+        servers.eventually(() -> assertThat(servers.read(1).semiSyncClients()).isOne());
+    }
+
+    @Test
+    void when_another_replica_has_the_same_host_then_no_dump_thread_is_killed() {
+        enableSemiSync();
+        HostPort replica = servers.address(2);
+        HostPort other = new HostPort(replica.host(), 1);
+
+        assertThat(run(1, new Operation.KillDumpThread(replica, List.of(other))))
+                .isEqualTo(Outcome.ok(false));
+
+        assertThat(servers.read(1).semiSyncClients()).isOne();
     }
 
     // ---- WriteMarker

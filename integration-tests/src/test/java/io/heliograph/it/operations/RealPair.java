@@ -442,6 +442,16 @@ final class RealPair implements ServerPair {
     }
 
     @Override
+    public void freeze(int server) {
+        server(server).process().pause();
+    }
+
+    @Override
+    public void thaw(int server) {
+        server(server).process().resume();
+    }
+
+    @Override
     public void kill(int server) {
         server(server).process().stop();
         leader.release(ALIAS);

@@ -67,6 +67,11 @@ interface ServerPair extends AutoCloseable {
     /** The number of rows that its table has. Only differences are meaningful. */
     int rows(int server);
 
+    /** Sends SIGSTOP, so that the server is silent, and its connections stay open. */
+    void freeze(int server);
+
+    void thaw(int server);
+
     /** Sends SIGKILL. */
     void kill(int server);
 

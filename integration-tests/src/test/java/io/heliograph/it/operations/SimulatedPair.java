@@ -168,6 +168,16 @@ final class SimulatedPair implements ServerPair {
     }
 
     @Override
+    public void freeze(int server) {
+        server(server).freeze();
+    }
+
+    @Override
+    public void thaw(int server) {
+        server(server).thaw();
+    }
+
+    @Override
     public void kill(int server) {
         server(server).kill();
     }

@@ -94,7 +94,10 @@ public final class SimExecution<T> {
             add("set semi-sync " + set.isEnabled(), () -> server.setWaitsForAcks(set.isEnabled()));
         } else if (operation instanceof Operation.KillDumpThread kill) {
             SimServer replica = server.servers().get(kill.replica());
-            add("kill the dump thread", () -> result = !replica.sharesHost && server.killDumpThread(replica));
+            boolean sharesHost = replica.sharesHost
+                    || kill.otherReplicas().stream().anyMatch(other -> other.host()
+                            .equals(kill.replica().host()));
+            add("kill the dump thread", () -> result = !sharesHost && server.killDumpThread(replica));
         } else if (operation instanceof Operation.WriteMarker) {
             commit("write a marker", QUERY_TIMEOUT_MILLIS, () -> {});
             add("read the position", () -> result = server.status().executed());

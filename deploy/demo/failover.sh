@@ -163,7 +163,7 @@ suggest() {
   cat <<TEXT
     heliograph history orders --timeline   # the timeline of the failover
     demo start db2                        # the old master rejoins; with an unreplicated last row, $fate
-    heliograph acknowledge orders         # end the cooldown, which blocks the next automatic failover for an hour
+    heliograph acknowledge orders         # end the cooldown, which blocks the next automatic failover for five minutes
     heliograph cluster show orders        # repeat until the failover readiness is "ready"
     demo freeze $name                       # the master hangs; this terminal shows when writes continue
     demo thaw $name                         # it is fenced; with an unreplicated last row, $fate

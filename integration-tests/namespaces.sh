@@ -4,8 +4,8 @@
 
 runner=
 
-# $1: number of data centres. Number n has the address 10.77.n.2. The hub namespace, 10.77.n.1, forwards packets and runs the
-# clients.
+# $1: number of data centres. Number n has the address 10.77.n.2, and 10.77.n.3 for a second server. The hub namespace,
+# 10.77.n.1, forwards packets and runs the clients.
 make_namespaces() {
   local n
   ip netns add "$prefix-hub" && ip -n "$prefix-hub" link set lo up || return 1
@@ -16,6 +16,7 @@ make_namespaces() {
       ip -n "$prefix-hub" addr add "10.77.$n.1/24" dev "to-dc$n" &&
       ip -n "$prefix-hub" link set "to-dc$n" up &&
       ip -n "$prefix-dc$n" addr add "10.77.$n.2/24" dev eth0 &&
+      ip -n "$prefix-dc$n" addr add "10.77.$n.3/24" dev eth0 &&
       ip -n "$prefix-dc$n" link set lo up &&
       ip -n "$prefix-dc$n" link set eth0 up &&
       ip -n "$prefix-dc$n" route add default via "10.77.$n.1" || return 1

@@ -5,6 +5,7 @@
 #                                [--picture FILE] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --endurance N [--seed N] [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --partition plain|query-timeout|shutdown [--server S] [--logs DIRECTORY] [--no-build]
+#   integration-tests/traffic.sh --dark 2+1+1|2+2+1|1+1+1|1+1 [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --upgrade [--former COMMIT|DIRECTORY] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --pools [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --production [--server S] [--async] [--steps STEP,...] [--rows N] [--logs DIRECTORY] [--no-build]
@@ -16,8 +17,8 @@
 #   --hook       the promotion script calls Heliograph, which otherwise detects the promotion
 #   --reparent   Heliograph runs the switchovers and failovers, without the promotion script; implies --semi-sync
 #   --async      with --reparent or --production: no semi-sync; a failover may lose the last five seconds before a master died
-#   --server S   with --reparent, --endurance, --partition, --pools or --production: mariadb (default), mariadb-11.8 (not with
-#                --endurance or --partition), mysql-8.0, mysql-8.4 or mysql-9
+#   --server S   with --reparent, --endurance, --partition, --dark, --pools or --production: mariadb (default), mariadb-11.8 (not with
+#                --endurance, --partition or --dark), mysql-8.0, mysql-8.4 or mysql-9
 #   --common     instead of Heliograph, the promotion script publishes the master, and HAProxy is reloaded
 #   --picture F  draw the first failover after a master is killed into this SVG file
 #   --logs D     keep the logs of the nodes in this directory
@@ -56,9 +57,17 @@
 #   query-timeout  on MariaDB, the clients call setQueryTimeout; rows are missing, and the finding is possibly-acknowledged
 #   shutdown       on MySQL, the isolated master is restarted cleanly; rows are missing, and the finding is unknown
 #
-# --upgrade sets the same cluster up on MariaDB, with a former build. It upgrades two nodes, rolls them back, and upgrades all three. While
-# the versions are mixed, each build leads a switchover and a failover. The last line and the exit code are those of --endurance. The run
-# also fails if the digests of two nodes differ, or if both builds have the same version.
+# --dark takes the number of servers in each data centre, and puts round trips of 70 ms between the data centres. The leader's data centre
+# goes dark and returns twice: by a partition, and by a power cut. The run prints each time beside its target. A missed target does not
+# fail the run. The last line and the exit code are those of --endurance. It also needs cc and /dev/net/tun.
+#
+#   2+1+1, 2+2+1  the dark data centre has the master and a replica
+#   1+1+1         the dark data centre has a replica; the master is killed when the cluster is ready again
+#   1+1           no data centre goes dark; the master is killed, and returns
+#
+# --upgrade sets the cluster of --endurance up on MariaDB, with a former build. It upgrades two nodes, rolls them back, and upgrades all
+# three. While the versions are mixed, each build leads a switchover and a failover. The last line and the exit code are those of
+# --endurance. The run also fails if the digests of two nodes differ, or if both builds have the same version.
 #
 #   --former F  a commit to build, or the directory of a distribution; by default, the commit in integration-tests/upgrade-from
 #
@@ -87,6 +96,7 @@ seed=
 minutes=2
 rounds=
 partition=
+layout=
 upgrade=no
 former=
 pools=no
@@ -110,7 +120,7 @@ fail() {
 
 while [ $# -gt 0 ]; do
   case "$1" in
-    --seed | --minutes | --endurance | --partition | --server | --picture | --logs | --steps | --rows | --former) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
+    --seed | --minutes | --endurance | --partition | --dark | --server | --picture | --logs | --steps | --rows | --former) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
     --minutes | --picture | --no-fence | --hook | --common) scenario_option="$1" ;;&
     --steps | --rows) production_option="$1" ;;&
     --endurance)
@@ -121,6 +131,11 @@ while [ $# -gt 0 ]; do
     --partition)
       [[ "$2" =~ ^(plain|query-timeout|shutdown)$ ]] || fail "--partition must be plain, query-timeout or shutdown, not '$2'"
       partition="$2" practice=reparent
+      options+=("$1" "$2") && shift
+      ;;
+    --dark)
+      [[ "$2" =~ ^(2\+[12]|1\+1|1)\+1$ ]] || fail "--dark must be 2+1+1, 2+2+1, 1+1+1 or 1+1, not '$2'"
+      layout="$2" practice=reparent
       options+=("$1" "$2") && shift
       ;;
     --upgrade) upgrade=yes practice=reparent ;;
@@ -167,6 +182,12 @@ if [ -n "$partition" ]; then
   [[ "$partition" != query-timeout || "$server" = mariadb ]] || fail "--partition query-timeout needs --server mariadb"
   [[ "$partition" != shutdown || "$server" = mysql-* ]] || fail "--partition shutdown needs MySQL, such as --server mysql-8.4"
 fi
+if [ -n "$layout" ]; then
+  [ -z "$rounds$scenario_option" ] || fail "--dark excludes ${scenario_option:---endurance}"
+  [[ -z "$partition" && "$pools" = no && "$production" = no && "$upgrade" = no ]] ||
+    fail "--dark excludes --partition, --pools, --production and --upgrade"
+  [ "$server" != mariadb-11.8 ] || fail "--dark excludes --server $server: it rebuilds with the installed mariadb-backup"
+fi
 # shellcheck source=former-build.sh
 . "$here/former-build.sh"
 if [ "$upgrade" = yes ]; then
@@ -186,7 +207,7 @@ fi
 [ "$practice$async" != reparentno ] || semi_sync=yes
 [ "$async" = no ] || [ "$practice$semi_sync" = reparentno ] || fail "--async needs --reparent or --production, and excludes --semi-sync"
 [[ "$server" =~ ^(mariadb(-11\.8)?|mysql-(8\.0|8\.4|9))$ ]] || fail "--server must be mariadb, mariadb-11.8, mysql-8.0, mysql-8.4 or mysql-9, not '$server'"
-[ "$server" = mariadb ] || [ "$practice" = reparent ] || fail "--server $server needs --reparent, --endurance, --partition, --pools or --production"
+[ "$server" = mariadb ] || [ "$practice" = reparent ] || fail "--server $server needs --reparent, --endurance, --partition, --dark, --pools or --production"
 [ "$server" != mariadb-11.8 ] || [ -z "$rounds" ] || fail "--endurance excludes --server $server: it rebuilds with the installed mariadb-backup"
 [ -n "$seed" ] || seed="$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')"
 [[ "$seed" =~ ^[0-9]{1,18}$ ]] || fail "--seed must be a number, not '$seed'"
@@ -197,7 +218,9 @@ for tool in ip nft haproxy; do
   command -v "$tool" >/dev/null || fail "needs $tool; run integration-tests/install-servers.sh namespaces haproxy"
 done
 [ "$production" = no ] || hash sysbench cc 2>/dev/null || fail "needs sysbench and cc; run integration-tests/install-servers.sh sysbench cc"
+[ -z "$layout" ] || hash cc 2>/dev/null || fail "needs cc; run integration-tests/install-servers.sh cc"
 length="$minutes minutes"
+[ -z "$layout" ] || length="dark ($layout)"
 [ -z "$rounds" ] || length="$rounds rounds"
 [ "$pools" = no ] || length=pools
 [ -z "$partition" ] || length="partition ($partition)"
@@ -221,13 +244,15 @@ prefix="heliograph-traffic-$$"
 # shellcheck source=namespaces.sh
 . "$here/namespaces.sh"
 make_namespaces 3 || fail "cannot create network namespaces"
-[ "$production" = no ] || add_distance 3 70 || fail "cannot delay the packets between the data centres"
 
 java=java
 [ -z "${JAVA_HOME:-}" ] || java="$JAVA_HOME/bin/java"
 launcher=("$java")
-# One disk cannot flush the commits of three busy servers. This mount is private to "ip netns exec", and ends with the run.
-[ "$production" = no ] || launcher=(sh -c 'mount -t tmpfs traffic /dev/shm && exec "$@"' sh "$java" -Djava.io.tmpdir=/dev/shm)
+if [[ "$production" = yes || -n "$layout" ]]; then
+  add_distance 3 70 || fail "cannot delay the packets between the data centres"
+  # One disk cannot flush the commits of three busy servers. This mount is private to "ip netns exec", and ends with the run.
+  launcher=(sh -c 'mount -t tmpfs traffic /dev/shm && exec "$@"' sh "$java" -Djava.io.tmpdir=/dev/shm)
+fi
 run_in_hub "${launcher[@]}" -Xmx512m -XX:+UseSerialGC "-Dheliograph.home=$distribution" \
   -cp "$here/target/test-classes:$(cat "$classpath_file")" io.heliograph.it.traffic.TrafficRun \
   --seed "$seed" --minutes "$minutes" --semi-sync "$semi_sync" --practice "$practice" --fence "$fence" --server "$server" \

@@ -59,6 +59,16 @@ public final class HaProxy implements AutoCloseable {
         reload();
     }
 
+    /** Sends SIGKILL. */
+    public void kill() {
+        process.kill();
+    }
+
+    /** Starts it after {@link #kill}, without waiting. */
+    public void restart() {
+        process.start();
+    }
+
     /** The configuration file. */
     Path file() {
         return file;

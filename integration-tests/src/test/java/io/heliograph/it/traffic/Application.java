@@ -67,8 +67,11 @@ final class Application implements AutoCloseable {
      * the server is frozen.
      */
     static Application direct(DataCentre server, Duration retryPause) {
-        return new Application(
-                DIRECT, directUrl(server), server.database().writePause(), retryPause, false, Duration.ZERO);
+        return direct(DIRECT, server, retryPause);
+    }
+
+    static Application direct(int id, DataCentre server, Duration retryPause) {
+        return new Application(id, directUrl(server), server.database().writePause(), retryPause, false, Duration.ZERO);
     }
 
     /**

@@ -2,10 +2,7 @@ package io.heliograph.it.traffic;
 
 import io.heliograph.it.servers.ConsulServer;
 import io.heliograph.it.servers.HaProxy;
-import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -23,21 +20,29 @@ final class DataCentre implements AutoCloseable {
 
     private final int number;
     private final List<String> inside;
-    private final Database database;
+    private final List<Database> databases = new ArrayList<>();
     private final ConsulServer consul;
     private @Nullable HaProxy proxy;
 
     /**
      * @param namespaces prefix of the names of the namespaces
      * @param number from 1
+     * @param servers how many database servers it has, at most two
      */
-    DataCentre(String namespaces, int number, Database.Settings settings) throws SQLException {
+    DataCentre(String namespaces, int number, int servers, Database.Settings settings) throws SQLException {
         this.number = number;
         inside = List.of("ip", "netns", "exec", namespaces + "-" + id(number));
         consul = ConsulServer.startAt(inside, host(number), id(number))
                 .orElseThrow(() -> new IllegalStateException("needs consul"));
-        database = Database.start(settings, inside, number);
-        run(
+        for (String host : hosts(number).subList(0, servers)) {
+            Database database = Database.start(settings, inside, host, number + 10 * databases.size());
+            databases.add(database);
+            createSchema(database);
+        }
+    }
+
+    private static void createSchema(Database database) throws SQLException {
+        database.run(
                 "set sql_log_bin = 0",
                 "create user " + APPLICATION + "@'%' identified by '" + PASSWORD + "'",
                 "grant select, insert on heliograph.* to " + APPLICATION + "@'%'",
@@ -55,6 +60,15 @@ final class DataCentre implements AutoCloseable {
         return "10.77." + number + ".2";
     }
 
+    /** The addresses of the namespace. Only a second database server listens on the second. */
+    static List<String> hosts(int number) {
+        return List.of(host(number), "10.77." + number + ".3");
+    }
+
+    static List<Database> databasesOf(List<DataCentre> centres) {
+        return centres.stream().flatMap(centre -> centre.databases.stream()).toList();
+    }
+
     int number() {
         return number;
     }
@@ -64,8 +78,13 @@ final class DataCentre implements AutoCloseable {
         return inside;
     }
 
+    /** The first database server. Most runs have exactly one in each data centre. */
     Database database() {
-        return database;
+        return databases.get(0);
+    }
+
+    List<Database> databases() {
+        return List.copyOf(databases);
     }
 
     ConsulServer consul() {
@@ -90,12 +109,12 @@ final class DataCentre implements AutoCloseable {
     // ---- administration of the database
 
     void run(String... statements) throws SQLException {
-        database.run(statements);
+        database().run(statements);
     }
 
     /** A column of the first row; empty without one. */
     String query(String sql, String column) throws SQLException {
-        return database.query(sql, column);
+        return database().query(sql, column);
     }
 
     /**
@@ -108,15 +127,7 @@ final class DataCentre implements AutoCloseable {
     record Row(int centre, int number, int server, long sentMicros, long atMicros) {}
 
     List<Row> rows() throws SQLException {
-        try (Connection connection = database.connect();
-                Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery("select centre, number, server, sent, at from traffic")) {
-            List<Row> all = new ArrayList<>();
-            while (rows.next()) {
-                all.add(new Row(rows.getInt(1), rows.getInt(2), rows.getInt(3), rows.getLong(4), rows.getLong(5)));
-            }
-            return all;
-        }
+        return database().rows();
     }
 
     @Override
@@ -130,7 +141,7 @@ final class DataCentre implements AutoCloseable {
         if (running != null) {
             running.close();
         }
-        database.process().close();
+        databases.forEach(database -> database.process().close());
         consul.close();
     }
 }

@@ -8,6 +8,7 @@ import io.heliograph.it.servers.MySqlServer.Release;
 import io.heliograph.it.servers.RealServer;
 import io.heliograph.it.servers.RebuildHooks;
 import io.heliograph.it.servers.ServerBinaries;
+import io.heliograph.it.traffic.DataCentre.Row;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,7 +25,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
-/** The database server of a data centre, and the operator's statements that differ between MariaDB and MySQL. */
+/** A database server of a data centre, and the operator's statements that differ between MariaDB and MySQL. */
 abstract sealed class Database {
 
     /**
@@ -61,12 +62,12 @@ abstract sealed class Database {
      *
      * @param inside command prefix that enters the namespace
      */
-    static Database start(Settings settings, List<String> inside, int number) throws SQLException {
-        List<String> options = new ArrayList<>(List.of("--server-id=" + number));
+    static Database start(Settings settings, List<String> inside, String host, int serverId) throws SQLException {
+        List<String> options = new ArrayList<>(List.of("--server-id=" + serverId));
         if (settings.isReparenting()) {
             options.add("--read-only=1");
         }
-        String host = DataCentre.host(number);
+
         return switch (settings.server()) {
             case "mariadb", "mariadb-11.8" -> MariaDb.start(settings, inside, host, options);
             case "mysql-8.0" -> MySql.start(settings, Release.V8_0, inside, host, options);
@@ -131,6 +132,22 @@ abstract sealed class Database {
             String value = rows.next() ? rows.getString(column) : "";
             return value == null ? "" : value;
         }
+    }
+
+    List<Row> rows() throws SQLException {
+        try (Connection connection = connect();
+                Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery("select centre, number, server, sent, at from traffic")) {
+            List<Row> all = new ArrayList<>();
+            while (rows.next()) {
+                all.add(new Row(rows.getInt(1), rows.getInt(2), rows.getInt(3), rows.getLong(4), rows.getLong(5)));
+            }
+            return all;
+        }
+    }
+
+    int serverId() throws SQLException {
+        return Integer.parseInt(query("select @@global.server_id as id", "id"));
     }
 
     /** Starts the killed server, and waits until it responds. */
@@ -301,7 +318,7 @@ abstract sealed class Database {
         void discardErrantGtids(Database master) throws SQLException {
             String promotedAt = master.query("select @@gtid_slave_pos as gtids", "gtids");
             // keep the GTIDs of earlier masters, or they would seem errant on those servers
-            String own = "0-" + query("select @@global.server_id as id", "id") + "-";
+            String own = "0-" + serverId() + "-";
             String last = promotedAt.substring(0, promotedAt.lastIndexOf('-') + 1);
             String state = Stream.concat(
                             Stream.of(query("select @@gtid_binlog_state as gtids", "gtids")

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.it.servers.RebuildHooks;
 import io.heliograph.it.traffic.Application.Acknowledged;
 import io.heliograph.it.traffic.DataCentre.Row;
-import io.heliograph.it.traffic.Links.Part;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -22,7 +21,6 @@ import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
@@ -30,7 +28,7 @@ import org.awaitility.core.ConditionTimeoutException;
  * Kills, freezes or cuts off the master again and again, and waits each time until the cluster has healed itself. After
  * the set-up, only the applications write to a server, and the nodes get no request that changes anything.
  * {@link RollingUpgrade} runs the same rounds and checks, between its own steps. {@link Partition} uses the
- * same cluster, with its own checks.
+ * same cluster, with its own checks. {@link DataCentreLoss} has its own faults and layouts, and the same checks.
  */
 final class Endurance {
 
@@ -78,8 +76,11 @@ final class Endurance {
     private final List<Application> proxied;
     private final Application direct;
     private final List<Round> rounds = new ArrayList<>();
+    private final Set<String> rebuilds = new HashSet<>();
     private final List<String> problems = new ArrayList<>();
-    private DataCentre master;
+    private final List<Application> writers = new ArrayList<>();
+    private final List<Safety.Episode> episodes = new ArrayList<>();
+    private Database master;
 
     /** Sets the cluster up, and starts the applications. */
     Endurance(
@@ -94,12 +95,29 @@ final class Endurance {
         this.heliograph = heliograph;
         this.supervisor = supervisor;
         hooks.configure(hooks.helper(), supervisor.hookSettings());
-        master = Operator.startReplication(centres);
-        heliograph.startWithAutoRebuild(master);
+        master = Operator.startReplication(centres).database();
+        heliograph.startWithAutoRebuild(master());
         proxied = centres.stream()
                 .map(centre -> Application.behindProxy(centre, WRITE_PAUSE))
                 .toList();
-        direct = Application.direct(master, WRITE_PAUSE);
+        direct = Application.direct(master(), WRITE_PAUSE);
+        writers.addAll(proxied);
+        writers.add(direct);
+    }
+
+    /** Includes an application in the final checks, and stops it before them. */
+    void add(Application application) {
+        writers.add(application);
+    }
+
+    /** Tells the final checks of a change of master that was no round of this class. */
+    void add(Safety.Episode episode) {
+        episodes.add(episode);
+    }
+
+    /** The application behind the proxy of a data centre. */
+    Application applicationOf(DataCentre centre) {
+        return proxied.get(centres.indexOf(centre));
     }
 
     /** Runs rounds with random faults; see {@link #run(Steps)}. */
@@ -132,7 +150,7 @@ final class Endurance {
         } catch (ConditionTimeoutException | IllegalStateException | SQLException e) {
             System.out.println(heliograph.describe());
             System.out.println(heliograph.statusAndTimelines());
-            System.out.printf("problem after %d complete rounds: %s%n", rounds.size(), e.getMessage());
+            System.out.printf("problem after %d complete rounds: %s%n", episodes.size(), e.getMessage());
             return false;
         }
         return true;
@@ -161,30 +179,50 @@ final class Endurance {
 
     /** Cuts the master's data centre off, and waits for the failover. The caller ends the cut. */
     void cutOffMaster() throws IOException {
-        begin(Fault.CUT, master);
-        awaitSuccessorOf(master);
+        begin(Fault.CUT, master());
+        awaitSuccessorOf(master());
     }
 
     DataCentre master() {
+        return centres.stream()
+                .filter(centre -> centre.databases().contains(master))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    Database masterServer() {
         return master;
     }
 
-    private void awaitSuccessorOf(DataCentre old) {
-        await("a new master", () -> {
-            master = heliograph.master().orElse(old);
+    /** Waits until the store of this data centre names another master. */
+    void awaitNewMasterIn(DataCentre centre) {
+        Database old = master;
+        await("a new master in the store of " + centre, () -> {
+            String named = centre.consul().get(EntryRecorder.KEY).orElse("");
+            master = DataCentre.databasesOf(centres).stream()
+                    .filter(server -> server.address().equals(named))
+                    .findFirst()
+                    .orElse(old);
             return master != old;
         });
     }
 
+    private void awaitSuccessorOf(DataCentre old) {
+        await("a new master", () -> {
+            master = heliograph.master().orElse(old).database();
+            return master() != old;
+        });
+    }
+
     private Round runRound(Fault fault) throws IOException, SQLException {
-        DataCentre old = master;
+        DataCentre old = master();
         String name = "round %2d: %-6s %s".formatted(rounds.size() + 1, fault.title(), old);
         List<Application> connected = proxied.stream()
                 .filter(application -> fault != Fault.CUT || application.id() != old.number())
                 .toList();
-        JsonNode earlierRebuild = heliograph.lastRebuild(old);
+
         direct.pinTo(old);
-        awaitWrites(writers());
+        awaitWrites(writers);
 
         long from = Application.now();
         try {
@@ -203,16 +241,22 @@ final class Endurance {
         Round round = new Round(
                 fault,
                 new Safety.Episode(
-                        name, from, to, old.number(), master.number(), fault != Fault.SWITCHOVER, OptionalLong.empty()),
+                        name,
+                        from,
+                        to,
+                        old.number(),
+                        master().number(),
+                        fault != Fault.SWITCHOVER,
+                        OptionalLong.empty()),
                 connected.stream()
                         .mapToLong(application -> Evidence.longestPause(application.acknowledged(), from, to))
                         .max()
                         .orElseThrow(),
-                !rebuild.isMissingNode() && !rebuild.path("id").equals(earlierRebuild.path("id")));
+                countIfNew(rebuild));
         System.out.printf(
                 "%s -> %s, outage %s, %-9s full redundancy after %s%n",
                 name,
-                master,
+                master(),
                 seconds(round.outageMicros()),
                 round.isRebuilt() ? "rebuilt," : "rejoined,",
                 seconds(round.redundancyMicros()));
@@ -221,24 +265,29 @@ final class Endurance {
                 System.out.println("  an attempt failed: " + step.path("text").asText());
             }
         }
+        episodes.add(round.episode());
         return round;
+    }
+
+    /** Counts a result of {@link HeliographPractice#lastRebuild}. Returns false if it is missing or not new. */
+    boolean countIfNew(JsonNode rebuild) {
+        return !rebuild.isMissingNode() && rebuilds.add(rebuild.path("server") + " " + rebuild.path("id"));
     }
 
     private void begin(Fault fault, DataCentre centre) throws IOException {
         switch (fault) {
             case KILL -> supervisor.kill(centre.database());
             case FREEZE -> centre.database().process().pause();
-            case CUT -> {
-                links.cut(Part.DATABASES, centre);
-                links.cut(Part.NODES, centre);
-            }
-            case SWITCHOVER -> {
-                JsonNode response = heliograph.switchOverTo(centres.get(centre.number() % centres.size()));
-                // 504: the switchover is still running, and the round waits for it
-                if (!response.has("revision") && response.path("status").asInt() != 504) {
-                    throw new IllegalStateException("the switchover has failed: " + response);
-                }
-            }
+            case CUT -> links.cutOff(centre);
+            case SWITCHOVER -> requestSwitchoverTo(centres.get(centre.number() % centres.size()));
+        }
+    }
+
+    void requestSwitchoverTo(DataCentre candidate) {
+        JsonNode response = heliograph.switchOverTo(candidate);
+        // 504: the switchover is still running, and the caller waits for it
+        if (!response.has("revision") && response.path("status").asInt() != 504) {
+            throw new IllegalStateException("the switchover has failed: " + response);
         }
     }
 
@@ -253,7 +302,7 @@ final class Endurance {
 
     /** The nodes' word is not enough: each replica must also apply a row that was written afterwards. */
     void awaitRedundancy() throws SQLException {
-        await("three healthy servers and a protected cluster", () -> heliograph.isFullyRedundant(master));
+        await("healthy servers and a protected cluster", () -> heliograph.isFullyRedundant(master));
         awaitWrites(proxied);
         awaitReplicas();
     }
@@ -280,38 +329,36 @@ final class Endurance {
     }
 
     void stopApplications() {
-        writers().forEach(Application::close);
-    }
-
-    private List<Application> writers() {
-        return Stream.concat(proxied.stream(), Stream.of(direct)).toList();
+        writers.forEach(Application::close);
     }
 
     // ---- the result
 
     private boolean report() throws IOException, SQLException {
-        printDistribution("outage", Round::outageMicros);
-        printDistribution("time to full redundancy", Round::redundancyMicros);
+        if (!rounds.isEmpty()) {
+            printDistribution("outage", Round::outageMicros);
+            printDistribution("time to full redundancy", Round::redundancyMicros);
+        }
         boolean areEqual = compareChecksums();
         String rows = checkRows();
         problems.forEach(problem -> System.out.println("problem: " + problem));
         System.out.printf(
                 "rounds=%d %s checksums=%s rebuilds=%d saved-files=%d%n",
-                rounds.size(),
+                episodes.size(),
                 rows,
                 areEqual ? "equal" : "different",
-                rounds.stream().filter(Round::isRebuilt).count(),
+                rebuilds.size(),
                 heliograph.savedFiles().size());
         return areEqual && problems.isEmpty();
     }
 
     boolean compareChecksums() throws SQLException {
         Set<Long> checksums = new HashSet<>();
-        for (DataCentre centre : centres) {
-            long checksum = Long.parseLong(centre.query("checksum table traffic extended", "Checksum"));
+        for (Database server : DataCentre.databasesOf(centres)) {
+            long checksum = Long.parseLong(server.query("checksum table traffic extended", "Checksum"));
             System.out.printf(
                     "%s: %s rows, checksum %d%n",
-                    centre, centre.query("select count(*) as n from traffic", "n"), checksum);
+                    server.address(), server.query("select count(*) as n from traffic", "n"), checksum);
             checksums.add(checksum);
         }
         return checksums.size() == 1;
@@ -321,30 +368,29 @@ final class Endurance {
     private String checkRows() throws SQLException {
         Map<Long, Row> kept = new HashMap<>();
         master.rows().forEach(row -> kept.put(Evidence.key(row.centre(), row.number()), row));
-        for (DataCentre centre : centres) {
+        for (Database server : DataCentre.databasesOf(centres)) {
             kept.keySet()
-                    .retainAll(centre.rows().stream()
+                    .retainAll(server.rows().stream()
                             .map(row -> Evidence.key(row.centre(), row.number()))
                             .collect(Collectors.toSet()));
         }
         List<Safety.Write> writes = new ArrayList<>();
         int lost = 0;
-        for (Application application : writers()) {
+        for (Application application : writers) {
             for (Acknowledged acknowledged : application.acknowledged()) {
                 Row row = kept.get(Evidence.key(application.id(), acknowledged.number()));
                 if (row != null) {
                     writes.add(new Safety.Write(row.server(), row.sentMicros(), acknowledged.atMicros(), false));
                 } else if (++lost <= Evidence.MAX_SHOWN) {
-                    long faults = rounds.stream()
-                            .filter(round -> round.episode().fromMicros() <= acknowledged.atMicros())
+                    long faults = episodes.stream()
+                            .filter(episode -> episode.fromMicros() <= acknowledged.atMicros())
                             .count();
                     problems.add("row %d of application %d is lost; it was acknowledged after %d faults"
                             .formatted(acknowledged.number(), application.id(), faults));
                 }
             }
         }
-        Safety.Verdict verdict =
-                Safety.judge(rounds.stream().map(Round::episode).toList(), writes, Duration.ZERO);
+        Safety.Verdict verdict = Safety.judge(episodes, writes, Duration.ZERO);
         problems.addAll(verdict.problems());
         return "acknowledged=%d lost=%d split-brain=%d".formatted(writes.size() + lost, lost, verdict.splitBrainRows());
     }
@@ -375,7 +421,7 @@ final class Endurance {
         }
     }
 
-    private static String seconds(long micros) {
+    static String seconds(long micros) {
         return String.format(Locale.ROOT, "%4.1f s", micros / 1e6);
     }
 }

@@ -28,9 +28,11 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
@@ -65,6 +67,7 @@ final class HeliographPractice implements Practice {
     private final List<DataCentre> centres;
     private final TestDirectory directory = TestDirectory.create("traffic");
     private final Map<Integer, ProcessHost> nodes = new TreeMap<>();
+    private final Set<Integer> killed = new HashSet<>();
     /** The start script of each node. */
     private final Map<DataCentre, Path> scripts = new HashMap<>();
 
@@ -130,7 +133,7 @@ final class HeliographPractice implements Practice {
                                         "user: heliograph_\\w+, password-file: [\\w.]+",
                                         "user: helio, password-file: observe"));
             } else {
-                String rebuild = centre.database().canClone() ? "" : ", rebuild: " + rebuildHooks.rebuild();
+                String rebuild = centres.get(0).database().canClone() ? "" : ", rebuild: " + rebuildHooks.rebuild();
                 Files.writeString(
                         file,
                         "hooks: { pre-rebuild: %s%s }%n%s"
@@ -191,10 +194,11 @@ final class HeliographPractice implements Practice {
     void startWithAutoRebuild(DataCentre master) {
         register(master);
         grantPrivileges(master);
+        String configure = "cluster configure orders --auto-failover --auto-rebuild --cooldown 0s"
+                + (master.databases().size() > 1 ? " --acks-from other-data-centre" : "");
         // refused until the nodes have probed the servers with their new accounts
         await(START_TIMEOUT, () -> {
-            CliResult result =
-                    cli("cluster", "configure", "orders", "--auto-failover", "--auto-rebuild", "--cooldown", "0s");
+            CliResult result = cli(configure.split(" "));
             lastProblem = result.stderr();
             return result.exitCode() == 0;
         });
@@ -235,9 +239,10 @@ final class HeliographPractice implements Practice {
         ObjectNode cluster =
                 JSON.createObjectNode().put("master", master.database().address());
         for (DataCentre centre : centres) {
-            String address = centre.database().address();
-            cluster.withArray("servers").add(address);
-            cluster.withObject("/dataCentres").put(address, centre.toString());
+            for (Database server : centre.databases()) {
+                cluster.withArray("servers").add(server.address());
+                cluster.withObject("/dataCentres").put(server.address(), centre.toString());
+            }
         }
         await(START_TIMEOUT, () -> send("PUT", "/v1/clusters/orders", cluster.toString()));
     }
@@ -436,7 +441,8 @@ final class HeliographPractice implements Practice {
                 .build());
     }
 
-    private JsonNode topology(DataCentre at) {
+    /** The servers and the readiness as one node shows them; an empty object if the node does not respond. */
+    JsonNode topology(DataCentre at) {
         return send(request(at, "/v1/clusters/orders/topology").GET().build());
     }
 
@@ -472,39 +478,48 @@ final class HeliographPractice implements Practice {
 
     @Override
     public boolean isSettled(DataCentre master) {
-        return centres.stream().allMatch(centre -> isSettled(topology(centre), master));
+        return centres.stream().allMatch(centre -> isSettled(topology(centre), master.database()));
     }
 
-    private boolean isSettled(JsonNode topology, DataCentre master) {
+    private boolean isSettled(JsonNode topology, Database master) {
         long eligible = topology.findValuesAsText("known").stream()
                 .filter("true"::equals)
                 .count();
-        return topology.path("master").asText().equals(master.database().address())
+        return topology.path("master").asText().equals(master.address())
                 && topology.path("condition").asText().equals("none")
                 && !topology.path("withdrawn").asBoolean()
-                && eligible == centres.size() - 1;
+                && eligible == DataCentre.databasesOf(centres).size() - 1;
     }
 
     /**
-     * Whether every node reports no condition, a protected cluster with all replicas in the semi-sync set, and
+     * Whether every node reports no condition, a protected cluster with all distant replicas in the semi-sync set, and
      * readiness for a failover.
      */
-    boolean isFullyRedundant(DataCentre master) {
+    boolean isFullyRedundant(Database master) {
+        int distant = centres.stream()
+                .map(DataCentre::databases)
+                .filter(servers -> !servers.contains(master))
+                .mapToInt(List::size)
+                .sum();
         return centres.stream()
                 .map(this::topology)
                 .allMatch(topology -> isSettled(topology, master)
                         && topology.at("/monitoring/protected").asBoolean()
-                        && topology.at("/monitoring/semiSyncSet").size() == centres.size() - 1
+                        && topology.at("/monitoring/semiSyncSet").size() == distant
                         && topology.at("/readiness/ready").asBoolean());
     }
 
     /** The running or last rebuild of a server; a missing node if it has none. */
-    JsonNode lastRebuild(DataCentre server) {
-        JsonNode topology = Awaitility.await("a response of " + server)
+    JsonNode lastRebuild(DataCentre centre) {
+        return lastRebuild(centre, centre.database());
+    }
+
+    JsonNode lastRebuild(DataCentre at, Database server) {
+        JsonNode topology = Awaitility.await("a response of " + at)
                 .atMost(SOON)
-                .until(() -> topology(server), json -> json.has("master"));
+                .until(() -> topology(at), json -> json.has("master"));
         for (JsonNode rebuild : topology.path("rebuilds")) {
-            if (rebuild.path("server").asText().equals(server.database().address())) {
+            if (rebuild.path("server").asText().equals(server.address())) {
                 return rebuild;
             }
         }
@@ -523,12 +538,14 @@ final class HeliographPractice implements Practice {
 
     @Override
     public void kill(DataCentre centre) {
+        killed.add(centre.number());
         nodes.get(centre.number()).kill();
     }
 
     @Override
     public void restart(DataCentre centre) {
         nodes.get(centre.number()).start();
+        killed.remove(centre.number());
     }
 
     /** Stops a node as its service manager would, and starts it from this start script. Does not wait for it. */
@@ -541,10 +558,10 @@ final class HeliographPractice implements Practice {
         node.start();
     }
 
-    /** @throws IllegalStateException if a node has stopped */
+    /** @throws IllegalStateException if a node has stopped by itself */
     void checkRunning() {
         nodes.forEach((number, node) -> {
-            if (!node.isAlive()) {
+            if (!node.isAlive() && !killed.contains(number)) {
                 throw new IllegalStateException(
                         DataCentre.id(number) + " has stopped with exit code " + node.awaitExit());
             }
@@ -571,9 +588,11 @@ final class HeliographPractice implements Practice {
                 .append('\n'));
         for (DataCentre centre : centres) {
             text.append(topology(centre)).append('\n');
-            text.append(centre.database().process().lastLines()).append('\n');
+        }
+        for (Database server : DataCentre.databasesOf(centres)) {
+            text.append(server.process().lastLines()).append('\n');
             try {
-                text.append(centre.database().executed()).append('\n');
+                text.append(server.executed()).append('\n');
             } catch (SQLException e) {
                 text.append(e.getMessage()).append('\n');
             }

@@ -71,6 +71,12 @@ final class Links {
         apply();
     }
 
+    /** Cuts all parts at the same moment. */
+    void cutOff(DataCentre centre) {
+        cut.values().forEach(numbers -> numbers.add(centre.number()));
+        apply();
+    }
+
     /** Lets the database of this data centre send only two more megabytes in large packets to the others. */
     void limit(DataCentre centre) {
         Commands.run(List.of("nft", LIMIT.formatted(DataCentre.host(centre.number()), DataCentre.DATABASE_PORT)));
@@ -135,7 +141,9 @@ final class Links {
             for (int a = 1; a <= size; a++) {
                 for (int b = 1; b <= size; b++) {
                     if (a != b && (numbers.contains(a) || numbers.contains(b))) {
-                        pairs.add(DataCentre.host(a) + " . " + DataCentre.host(b));
+                        for (String from : DataCentre.hosts(a)) {
+                            DataCentre.hosts(b).forEach(to -> pairs.add(from + " . " + to));
+                        }
                     }
                 }
             }

@@ -100,9 +100,9 @@ final class Operator {
     /** Makes a cluster of new servers, and returns its master. */
     static DataCentre startReplication(List<DataCentre> centres) throws SQLException {
         DataCentre master = centres.get(0);
-        for (DataCentre centre : centres) {
-            if (centre != master) {
-                centre.database().repoint(master.database());
+        for (Database server : DataCentre.databasesOf(centres)) {
+            if (server != master.database()) {
+                server.repoint(master.database());
             }
         }
         master.database().setSemiSync(true);

@@ -133,7 +133,7 @@ final class Partition implements AutoCloseable {
     }
 
     private void awaitRedundancy() {
-        endurance.await("full redundancy", () -> heliograph.isFullyRedundant(endurance.master()));
+        endurance.await("full redundancy", () -> heliograph.isFullyRedundant(endurance.masterServer()));
     }
 
     /** MySQL releases its commits only if it counts no replica. The supervisor starts the server again. */

@@ -344,7 +344,9 @@ final class Production implements AutoCloseable {
                 .pollDelay(QUIET_PERIOD)
                 .atMost(TIMEOUT)
                 .until(() -> conditions.isQuietFor(QUIET_PERIOD)
-                        && (isSemiSync ? heliograph.isFullyRedundant(master) : heliograph.isSettled(master)));
+                        && (isSemiSync
+                                ? heliograph.isFullyRedundant(master.database())
+                                : heliograph.isSettled(master)));
     }
 
     private static void await(String what, Callable<Boolean> condition) {

@@ -29,7 +29,8 @@ public final class TrafficRun {
      * Exit codes: 0 if no row was written to a wrong server, no wrong master was published, and everything recovered;
      * if Heliograph reparents, the rules of {@link Safety} must hold, too. With {@code --endurance} or
      * {@code --upgrade-to}, see {@link Endurance#run}; with {@code --pools}, {@link Pools#run}; with
-     * {@code --production}, {@link Production#run}; with {@code --partition}, {@link Partition#run}.
+     * {@code --production}, {@link Production#run}; with {@code --partition}, {@link Partition#run}; with
+     * {@code --dark}, {@link DataCentreLoss}.
      *
      * @param arguments pairs of option and value, which {@code traffic.sh} has checked
      */
@@ -46,14 +47,17 @@ public final class TrafficRun {
                 isReparenting,
                 options.containsKey("--endurance")
                         || options.containsKey("--upgrade-to")
-                        || options.containsKey("--partition"),
+                        || options.containsKey("--partition")
+                        || options.containsKey("--dark"),
                 options.containsKey("--production"));
         List<AutoCloseable> parts = new ArrayList<>();
         int status = 1;
         try {
+            String[] layout = options.getOrDefault("--dark", "1+1+1").split("\\+", -1);
             List<DataCentre> centres = new ArrayList<>();
             for (int number = 1; number <= CENTRES; number++) {
-                DataCentre centre = new DataCentre(options.get("--namespaces"), number, database);
+                int servers = number <= layout.length ? Integer.parseInt(layout[number - 1]) : 0;
+                DataCentre centre = new DataCentre(options.get("--namespaces"), number, servers, database);
                 parts.add(centre);
                 centres.add(centre);
             }
@@ -79,7 +83,7 @@ public final class TrafficRun {
 
     private static boolean runEndurance(
             Map<String, String> options, List<DataCentre> centres, List<AutoCloseable> parts) throws Exception {
-        List<Database> databases = centres.stream().map(DataCentre::database).toList();
+        List<Database> databases = DataCentre.databasesOf(centres);
         RebuildHooks hooks = Database.installHooks(databases);
         parts.add(hooks);
         Supervisor supervisor = new Supervisor(databases);
@@ -94,6 +98,9 @@ public final class TrafficRun {
                     new Partition(Partition.Kind.parse(options.get("--partition")), endurance, heliograph, links);
             parts.add(partition);
             return partition.run();
+        }
+        if (options.containsKey("--dark")) {
+            return endurance.run(new DataCentreLoss(centres, links, heliograph, supervisor, endurance));
         }
         if (options.containsKey("--upgrade-to")) {
             return endurance.run(
@@ -267,10 +274,14 @@ public final class TrafficRun {
 
     /** Waits until all replicas have what the master has. */
     static void awaitReplicas(List<DataCentre> centres, DataCentre master) throws SQLException {
-        String last = master.database().executed();
-        for (DataCentre centre : centres) {
-            if (centre != master) {
-                centre.database().awaitApplied(last);
+        awaitReplicas(centres, master.database());
+    }
+
+    static void awaitReplicas(List<DataCentre> centres, Database master) throws SQLException {
+        String last = master.executed();
+        for (Database server : DataCentre.databasesOf(centres)) {
+            if (server != master) {
+                server.awaitApplied(last);
             }
         }
     }

@@ -13,5 +13,11 @@ package io.heliograph.command;
 public record MeasuredLoss(
         String gtids, long count, boolean isExact, LossFinding finding, String saved, long measuredAt) {
 
-/** Adds what another rebuild has saved; returns this loss if it names that already. */
-public MeasuredLoss withSaved(String text, long millis) { return saved.contains(text) ? this : new MeasuredLoss(gtids, count, isExact, finding, saved.isEmpty() ? text : saved + "; " + text, millis); } }
+    /** Adds what another rebuild has saved; returns this loss if it names that already. */
+    public MeasuredLoss withSaved(String text, long millis) {
+        return saved.contains(text)
+                ? this
+                : new MeasuredLoss(
+                        gtids, count, isExact, finding, saved.isEmpty() ? text : saved + "; " + text, millis);
+    }
+}

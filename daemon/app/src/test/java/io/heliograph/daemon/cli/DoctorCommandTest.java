@@ -348,8 +348,10 @@ class DoctorCommandTest {
 
     @Test
     void when_the_replicas_are_down_then_the_advice_is_to_start_one_and_not_to_accept_data_loss() {
-        add(); two.down(); three.down(); assertThat(run("doctor orders").out()).contains("start or repair ")
-                .doesNotContain("--max-data-loss");
+        add();
+        two.down();
+        three.down();
+        assertThat(run("doctor orders").out()).contains("start or repair ").doesNotContain("--max-data-loss");
     }
 
     @Test

@@ -534,9 +534,11 @@ public record ServerStatus(
     }
 
     /** Whether its settings let it send ACKs, and pass on what it acknowledges. An applier error is no setting. */
-public boolean isFitForAcks() { return supportsSemiSync() && !isDelayed() && (isPromotable() || hasApplierError()); }
+    public boolean isFitForAcks() {
+        return supportsSemiSync() && !isDelayed() && (isPromotable() || hasApplierError());
+    }
 
-/** Whether it is configured to send semi-sync ACKs to its source. */
+    /** Whether it is configured to send semi-sync ACKs to its source. */
     public boolean isSemiSyncReplica() {
         return isOn(settings.get(semiSyncVariable(false, "enabled")));
     }

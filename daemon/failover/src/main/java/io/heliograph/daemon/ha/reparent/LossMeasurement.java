@@ -118,7 +118,10 @@ public final class LossMeasurement {
         }
         return cluster.roles().runningRebuild(server).stream()
                 .flatMap(rebuild -> rebuild.timeline().stream())
-                .filter(step -> step.type() == Step.Type.SAVED).map(step -> loss.withSaved(step.text(), millis)).filter(next -> !next.equals(loss)).findFirst();
+                .filter(step -> step.type() == Step.Type.SAVED)
+                .map(step -> loss.withSaved(step.text(), millis))
+                .filter(next -> !next.equals(loss))
+                .findFirst();
     }
 
     /** A finding never gets milder. An asynchronous master acknowledges every commit. */

@@ -1,6 +1,5 @@
 package io.heliograph.daemon.ha.runtime;
 
-import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
@@ -10,7 +9,7 @@ import io.heliograph.command.Placement;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.SetupText;
 import io.heliograph.daemon.ha.model.ClusterView;
-import io.heliograph.daemon.ha.topology.AckSenders;
+import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;

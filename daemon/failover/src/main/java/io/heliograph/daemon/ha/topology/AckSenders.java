@@ -4,7 +4,6 @@ import io.heliograph.command.AcksFrom;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.Prerequisite.Use;
-import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
@@ -62,8 +61,6 @@ public final class AckSenders {
     public static AckSenders of(RegisteredCluster cluster, ClusterView view, long millis) {
         return new AckSenders(cluster, cluster.roles(), cluster.master().address(), view, millis);
     }
-
-    
 
     /** Whether the settings want no ACKs from this server, because it is in the master's data centre. */
     public static boolean isExcludedNeighbour(RegisteredCluster cluster, HostPort master, HostPort server) {

@@ -64,6 +64,7 @@ public final class RoleMemory {
     private static final class Work {
         private final Set<HostPort> startedReceivers = new HashSet<>();
         private final Set<HostPort> startedAppliers = new HashSet<>();
+        private final Set<HostPort> killsSinceDeclaration = new HashSet<>();
         private final Map<HostPort, Moment> rejoiningSince = new HashMap<>();
         private final Map<HostPort, Restart> restarts = new HashMap<>();
         private final Map<HostPort, ServerStatus> lastRead = new HashMap<>();
@@ -174,6 +175,7 @@ public final class RoleMemory {
         work.startedReceivers.retainAll(state.all(ServerState::startsReceiver));
         work.startedAppliers.retainAll(state.all(ServerState::startsApplier));
         work.rejoiningSince.keySet().retainAll(state.all(ServerState::mustRejoin));
+        work.killsSinceDeclaration.retainAll(state.all(ServerState::isDeclaredStopped));
         work.previousRead.putAll(work.lastRead);
         // this round's reads can predate the repair that the operator has just acknowledged
         work.previousRead
@@ -243,6 +245,7 @@ public final class RoleMemory {
             }
         } else if (operation instanceof Operation.KillDumpThread kill) {
             if (outcome != Outcome.State.NOT_SENT) {
+                work.killsSinceDeclaration.add(kill.replica());
                 silence.onKillAttempt(kill.replica(), Boolean.TRUE.equals(value));
             }
         } else if (value == null) {
@@ -380,6 +383,11 @@ public final class RoleMemory {
     /** The result of the first {@link Operation.Fence} on an old master; -1 unless this leader has got it. */
     long commitsWithoutAckAtFirstFence(HostPort server) {
         return work.withoutAckAtFence.getOrDefault(server, -1L);
+    }
+
+    /** Whether this leader has tried to kill the dump thread of a replica that is declared stopped. */
+    boolean hasTriedKillSinceDeclaration(HostPort server) {
+        return work.killsSinceDeclaration.contains(server);
     }
 
     boolean runsEvents(HostPort server) {

@@ -60,10 +60,15 @@ public final class VanishedReplicas {
                 .count();
     }
 
+    /** Also for a replica that is declared stopped, whose stale thread would hide its return with ACKs on. */
     List<Action> killDumpThread() {
         long members = connectedMembers(cluster, round.view());
-        return silentMembers()
-                .filter(server -> silence.isKillDue(server, round.now().monotonic()))
+        return Stream.concat(
+                        silentMembers()
+                                .filter(server ->
+                                        silence.isKillDue(server, round.now().monotonic())),
+                        cluster.roles().all(ServerState::isDeclaredStopped).stream()
+                                .filter(server -> !round.memory().hasTriedKillSinceDeclaration(server)))
                 .filter(server -> round.hasWritableMaster()
                         && members > 0
                         && round.at(round.master()).server().semiSyncClients() > members)

@@ -158,14 +158,17 @@ class SettingsScenarioTest extends Scenario {
 
     /** With lossless semi-sync, the replica that is down could have the only copy of a write. */
     @Test
-    void when_a_replica_is_down_then_the_last_server_is_promoted_and_falls_back_by_itself() {
+    void when_a_replica_is_down_then_the_last_server_is_promoted_without_semi_sync_until_it_is_back() {
         start(Setup.asynchronous(MYSQL, 3).ackTimeout(10_000));
         last.kill();
         sim.run(10_000);
         db1.kill();
 
-        expectMaster(db2, FAILOVER_MILLIS + 10_000);
+        expectMaster(db2, 5_000);
+        assertThat(db2.waitsForAcks()).isFalse();
 
+        last.restart(true);
+        sim.expect("semi-sync is back", 10_000, db2::waitsForAcks);
         sim.expectAlways(
                 "semi-sync and automatic failover stay on",
                 10_000,

@@ -48,7 +48,7 @@ public final class SimServer {
     /** InnoDB flushes its redo log at least this often ({@code innodb_flush_log_at_timeout}). */
     private static final long FLUSH_INTERVAL_MILLIS = 1_000;
 
-    /** Linux gives up on a silent peer after about this time ({@code tcp_retries2}). */
+    /** A connection to a silent peer times out after about this time ({@code tcp_retries2}). */
     private static final long TCP_TIMEOUT_MILLIS = 900_000;
 
     private static final long FIRST_RUN = 1_700_000_000;
@@ -491,7 +491,7 @@ public final class SimServer {
         return count;
     }
 
-    /** A master keeps counting a semi-sync replica until that host resets the connection, or TCP gives up. */
+    /** A master keeps counting a semi-sync replica until that host resets the connection, or TCP times out. */
     private boolean hasDumpThreadOf(SimServer replica) {
         Long respondedAt = dumpThreads.get(replica);
         if (respondedAt == null) {

@@ -58,6 +58,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>L2 accepts a replica that has started with ACKs on, and a readiness that is blocked by the cluster's own
  *       settings.
  *   <li>L3 accepts {@code writes-blocked} on a strict master whose replicas wait for a manual rebuild.
+ *   <li>L3 demands no automatic rebuild of a server whose extra transactions were possibly acknowledged. The status
+ *       must say {@code errant-transactions}.
  * </ol>
  *
  * <h2>Exemptions without a warning</h2>
@@ -65,6 +67,8 @@ import org.jspecify.annotations.Nullable;
  * <ol>
  *   <li>L3 powers a fenced asynchronous master on during its failover, if its failure ended while the fence hook ran.
  *       See {@code docs/risks.md#the-fence-hook-stops-a-master-that-has-just-returned}.
+ *   <li>L1 does not compare the new master with a likely candidate that has failed together with the old master.
+ *       S2 still applies.
  *   <li>In L2, the operator needs no advice to end a pause, or to undo a chain of replicas that was made by hand.
  *       Without lossless automatic failover, the same applies to the semi-sync settings.
  * </ol>

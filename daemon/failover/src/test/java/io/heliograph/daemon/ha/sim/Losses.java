@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  */
 final class Losses {
 
-    private static final Pattern TOTAL = Pattern.compile("at most (\\d+) s of writes are lost");
+    private static final Pattern TOTAL = Pattern.compile(TimelineText.lostAtMost("(\\d+) s", ""));
 
     private record Failover(Reparent reparent, List<SimServer.Transaction> lost) {
         String report() {

@@ -17,7 +17,14 @@ import org.jspecify.annotations.Nullable;
  * last resort, no more are lost than its cost has announced. A promise lasts until the next command, or until
  * applications write again.
  *
- * <p>Only writes count that some server still had when the operator acted.
+ * <p>The cost is read as the operator reads it. A cost that this class does not understand allows no loss.
+ *
+ * <h2>Exemptions</h2>
+ *
+ * <ol>
+ *   <li>Only writes count that some server still had when the operator acted.
+ *   <li>A last resort that announces an {@link Advice#UNKNOWN_LOSS} promises nothing.
+ * </ol>
  */
 final class Promises {
 

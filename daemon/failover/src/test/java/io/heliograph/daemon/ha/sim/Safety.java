@@ -53,6 +53,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A write that only a vanished replica has acknowledged may be lost, if that replica has regained the master
  *       after the nodes last saw the master. Readiness must have the warning {@code VANISHED_REPLICA}, and {@link
  *       Findings} applies.
+ *   <li>S4 lets the leader stop the receiver of a replica that a failover has ignored, even during a pause or
+ *       maintenance. That is part of the old master's fence. The warning is again {@code VANISHED_REPLICA}.
  * </ol>
  *
  * <h2>What no node can know in time</h2>

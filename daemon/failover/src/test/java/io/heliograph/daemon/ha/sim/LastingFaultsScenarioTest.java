@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.command.AcksFrom;
 import io.heliograph.command.LossFinding;
 import io.heliograph.command.MeasuredLoss;
+import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.control.Call;
@@ -350,6 +351,35 @@ class LastingFaultsScenarioTest extends Scenario {
 
         expectMaster(last);
         assertThat(sim.safety.lostWrites()).isZero();
+    }
+
+    @Test
+    void when_the_master_resumes_after_a_restart_then_a_vanished_replica_can_still_return_to_it() {
+        startWithVanishedReplica(Setup.semiSync(MARIADB, 3));
+
+        db1.kill();
+        db1.restart(true);
+        expectMaster(db1);
+        expectCompletion();
+        assertThat(stateOf(last).wasIgnoredByFailover()).isFalse();
+        last.thaw();
+
+        expectMembers(10_000, "db2", "db3");
+    }
+
+    @Test
+    void when_only_followers_see_the_master_regain_a_vanished_replica_then_a_running_failover_waits() {
+        startWithVanishedReplica(Setup.semiSync(MARIADB, 3));
+        interfereOnce(db2, "", Simulation.Interference.late(8_000));
+        sim.network.cut(List.of(Network.host(last)), List.of(0, 1, 2));
+        sim.network.cut(List.of(Network.host(db1)), List.of(Network.host(sim.leader()), Network.host(db2)));
+        Runnable reachFollowers = sim.network.cut(List.of(Network.host(db1)), List.of(1, 2));
+        expectPhase(Reparent.Phase.DEMOTING);
+
+        last.thaw();
+        reachFollowers.run();
+
+        expectNoPromotion(20_000);
     }
 
     @Test

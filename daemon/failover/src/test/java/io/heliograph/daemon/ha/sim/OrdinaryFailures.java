@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>The cluster is protected. Servers may still be down or diverged since an earlier failure.
  *   <li>The master fails only if the settings and the remaining servers promise a failover. Readiness must then agree.
  *   <li>A server, a node or a data centre may stay down if a server that can accept writes remains. At most one node is
- *       down at a time. The master stays down only if no replica that sends ACKs fails with it.
+ *       down at a time. The master stays down only if no replica that sends ACKs fails with it. Without
+ *       semi-sync, that needs a fence hook, a node beside the master, or a majority of replicas elsewhere.
  * </ul>
  */
 final class OrdinaryFailures {
@@ -215,11 +216,9 @@ final class OrdinaryFailures {
                 .toList();
         Kind kind = faults.any(OF_DATA_CENTRE);
         boolean hasMaster = there.contains(sim.master());
-        boolean losesSender = liveness.expectedSenders(liveness.usableServers(down.keySet())).stream()
-                .anyMatch(there::contains);
         // an isolated asynchronous master would keep serving its own application
         boolean staysWritable = sim.setup.requiredAcks == 0 && kind == Kind.ISOLATE_DATA_CENTRE;
-        if (!survivesWithout(there) || (hasMaster && (losesSender || staysWritable)) || oneIn(3)) {
+        if (!survivesWithout(there) || (hasMaster && (isCompoundWithMaster(there) || staysWritable)) || oneIn(3)) {
             endLater(inject(kind, server));
             return;
         }
@@ -231,6 +230,16 @@ final class OrdinaryFailures {
         if (!hasMaster || isPostponed || !liveness.checkFailover(failure)) {
             failure.run();
         }
+    }
+
+    /** @param victims the master and its neighbours */
+    private boolean isCompoundWithMaster(List<SimServer> victims) {
+        List<SimServer> usable = liveness.usableServers(down.keySet());
+        if (sim.setup.requiredAcks > 0) {
+            return liveness.expectedSenders(usable).stream().anyMatch(victims::contains);
+        }
+        long survivors = usable.stream().filter(each -> !victims.contains(each)).count();
+        return victims.size() - 1 >= survivors && !sim.setup.hasFencingHook() && !sim.setup.hasDeclaredNodes;
     }
 
     /** Favours servers that have replicas. */

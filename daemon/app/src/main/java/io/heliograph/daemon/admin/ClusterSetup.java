@@ -264,14 +264,16 @@ public record ClusterSetup(
         if (cluster == null || !(outcome instanceof WriteOutcome.Committed done)) {
             return outcome;
         }
-        return done.with(controller.doctor().check(cluster, Doctor.Origin.REGISTERED, true, Set.of()).checks().stream()
-                .filter(check -> check.need() == Checklist.Need.REBUILD
-                        && (check.state() == Checklist.State.MISSING || check.state() == Checklist.State.WARNING))
-                .limit(1)
-                .map(check -> "an automatic rebuild may fail ("
-                        + (check.server() == null ? "" : check.server() + ": ") + check.message() + "); run "
-                        + Commands.doctor(alias))
-                .toList());
+        return done.with(SetupText.autoRebuildWarnings(cluster))
+                .with(controller.doctor().check(cluster, Doctor.Origin.REGISTERED, true, Set.of()).checks().stream()
+                        .filter(check -> check.need() == Checklist.Need.REBUILD
+                                && (check.state() == Checklist.State.MISSING
+                                        || check.state() == Checklist.State.WARNING))
+                        .limit(1)
+                        .map(check -> "an automatic rebuild may fail ("
+                                + (check.server() == null ? "" : check.server() + ": ") + check.message() + "); run "
+                                + Commands.doctor(alias))
+                        .toList());
     }
 
     /** @param next null if the cluster is removed, or no longer monitored */

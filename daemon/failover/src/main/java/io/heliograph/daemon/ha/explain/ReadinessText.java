@@ -33,6 +33,10 @@ public final class ReadinessText {
     public static final String WOULD_AWAIT_LIMIT =
             "the failover would wait for the group's limit (topology.failover-limit), and a master that is only cut off would accept writes meanwhile";
 
+    /** Follows {@link #semiSyncReplicaUnknown}. */
+    public static final String MAY_VANISH =
+            ". If the master does not hear from it either, this blocker normally ends by itself within a minute";
+
     private ReadinessText() {}
 
     public static String keepRunning(String warning) {

@@ -94,4 +94,12 @@ public final class SetupText {
                 + servers.stream().map(HostPort::toString).collect(Collectors.joining(", ")) + "; see "
                 + Commands.show(alias) + ", or add --force to end the protection";
     }
+
+    /** Why automatic rebuild cannot work with this number of servers; empty if it can. */
+    public static List<String> autoRebuildWarnings(RegisteredCluster cluster) {
+        return cluster.servers().size() > 2
+                ? List.of()
+                : List.of("an automatic rebuild copies a healthy replica, and a pair has none after a failover;"
+                        + " add a third server, or rebuild the old master yourself");
+    }
 }

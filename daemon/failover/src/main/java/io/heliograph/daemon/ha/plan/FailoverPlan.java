@@ -33,6 +33,7 @@ import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.Durability;
 import io.heliograph.daemon.ha.topology.Prerequisites;
 import io.heliograph.daemon.ha.topology.Replicas;
+import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
@@ -213,6 +214,13 @@ public final class FailoverPlan {
         return new Loss(isBounded ? Loss.Kind.BOUNDED : Loss.Kind.UNKNOWN, period, lost, caveats(candidate));
     }
 
+    /** The vanished replicas that this plan assumes to have sent no ACKs. */
+    public List<HostPort> assumedSilent() {
+        return cluster.roles().all(ServerState::hasVanished).stream()
+                .filter(server -> !maySendAcks(server))
+                .toList();
+    }
+
     /** Every replica, with the blockers that this request leaves. */
     public Candidates replicas() {
         return replicas;
@@ -281,7 +289,8 @@ public final class FailoverPlan {
                     server,
                     cluster.roles().of(server).hasVanished() && probe.isDown() && view.isDown(master)
                             ? ReadinessText.mayShareIsolation(server)
-                            : ReadinessText.semiSyncReplicaUnknown(server, probe),
+                            : ReadinessText.semiSyncReplicaUnknown(server, probe)
+                                    + (needsDeclaration && isExpectedToVanish(server) ? ReadinessText.MAY_VANISH : ""),
                     bringBack(server)
                             .or(needsDeclaration ? Advice.declareStopped(cluster.alias(), server) : force(null))));
         } else if (!situation.isHypothetical() && !Replicas.isVerified(cluster, server, view)) {
@@ -301,10 +310,20 @@ public final class FailoverPlan {
                 : Optional.empty();
     }
 
-    /** Whether an unreachable replica may stay in the semi-sync set until the operator declares it stopped. */
+    /** A replica vanishes only while another replica sends ACKs. */
+    private boolean isExpectedToVanish(HostPort server) {
+        return SemiSyncReplicas.mayVanish(cluster, server)
+                && SemiSyncReplicas.acknowledging(cluster, view).findAny().isPresent();
+    }
+
+    /**
+     * Whether an unreachable replica may stay in the semi-sync set until the operator declares it stopped. The only
+     * replica of a pair stays even then.
+     */
     private boolean needsDeclaration(HostPort server) {
         ServerState recorded = cluster.roles().of(server);
         return at(server).isDown()
+                && cluster.servers().size() > 2
                 && !recorded.isDeclaredStopped()
                 && (at(server).state() != ProbeResult.State.REFUSING || recorded.startsWithAcks());
     }

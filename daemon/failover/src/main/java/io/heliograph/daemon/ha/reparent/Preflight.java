@@ -12,6 +12,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.Commands;
 import io.heliograph.daemon.ha.explain.PreflightText;
+import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
@@ -107,13 +108,25 @@ public final class Preflight {
         return blockers.stream().distinct().toList();
     }
 
-    /** What a forced failover overrides for its candidate, and the violations of both masters that block nothing. */
+    /** What a failover assumes without a proof, one line for each vanished replica; empty for a switchover. */
+    public List<String> assumptions() {
+        return plan == null
+                ? List.of()
+                : plan.assumedSilent().stream()
+                        .map(ReadinessText::assumedSilent)
+                        .toList();
+    }
+
+    /**
+     * The {@link #assumptions}, what a forced failover overrides for its candidate, and the violations of both masters
+     * that block nothing.
+     */
     public List<String> warnings() {
         HostPort to = candidate;
         if (to == null) {
             return List.of();
         }
-        List<String> warnings = new ArrayList<>();
+        List<String> warnings = new ArrayList<>(assumptions());
         if (request.isForced()) {
             candidatesFor(Request.failover(to, false, "")).get(to).stream()
                     .flatMap(replica -> replica.blockers().stream())

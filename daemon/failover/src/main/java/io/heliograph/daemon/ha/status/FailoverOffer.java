@@ -33,8 +33,8 @@ public final class FailoverOffer {
     }
 
     /**
-     * Gives an offered failover the cost that its plan states. A failover that would be refused is replaced by one that
-     * would be accepted. Any other condition is returned unchanged.
+     * Gives an offered failover the cost and the assumptions of its plan. A failover that would be refused is replaced
+     * by one that would be accepted. Any other condition is returned unchanged.
      */
     public ActiveCondition check(ActiveCondition condition) {
         Remedy.LastResort offered = condition.remedy().lastResort();
@@ -52,14 +52,19 @@ public final class FailoverOffer {
                 && loss.isNone()
                 && loss.caveats().isEmpty()
                 && condition.impact() == Impact.NO_WRITES;
-        return condition.withRemedy(
-                isSafe
-                        ? Advice.losslessFailover(cluster.alias())
-                        : condition
-                                .remedy()
-                                .withoutLastResort()
-                                .or(Remedy.ofLastResort(
-                                        offered.step(), offered.command(), costOf(request, loss), offered.action())));
+        return condition
+                .withFacts(checked.assumptions())
+                .withRemedy(
+                        isSafe
+                                ? Advice.losslessFailover(cluster.alias())
+                                : condition
+                                        .remedy()
+                                        .withoutLastResort()
+                                        .or(Remedy.ofLastResort(
+                                                offered.step(),
+                                                offered.command(),
+                                                costOf(request, loss),
+                                                offered.action())));
     }
 
     /** A forced failover waits for nothing that would prove a bound. */

@@ -16,6 +16,7 @@ import io.heliograph.daemon.ha.explain.SetupText;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Warning;
 import io.heliograph.net.HostPort;
 import java.util.List;
@@ -383,6 +384,70 @@ class LastingFaultsScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_vanished_replica_returns_briefly_during_a_failover_then_the_failover_waits_for_its_writes() {
+        startWithVanishedReplica(Setup.semiSync(MARIADB, 3));
+        interfereOnce(db2, "", Simulation.Interference.late(8_000));
+        Runnable reachReplica = sim.network.cut(List.of(Network.host(last)), List.of(0, 1, 2));
+        sim.network.cut(List.of(Network.host(db1)), List.of(0, 1, 2, Network.host(db2)));
+        expectPhase(Reparent.Phase.DEMOTING);
+        assertThat(sim.reparent().baseline().semiSync().servers()).doesNotContain(last.address());
+
+        last.thaw();
+        sim.run(1_000);
+        assertThat(last.hasMoreThan(db2)).isTrue();
+        db1.powerOff();
+        reachReplica.run();
+        sim.expect("db3 is a member again", 10_000, () -> stateOf(last).isInSemiSyncSet());
+        last.freeze();
+
+        expectNoPromotion(30_000);
+        last.thaw();
+        expectReplacement();
+        assertThat(sim.safety.lostWrites()).isZero();
+    }
+
+    @Test
+    void when_a_manual_failover_would_ignore_a_replica_then_the_advice_and_the_dry_run_name_the_assumption() {
+        startWithVanishedReplica(Setup.semiSync(MARIADB, 3));
+        sim.operator.pause(null, HOUR);
+
+        db1.kill();
+        sim.run(6_000);
+
+        String assumption = ReadinessText.assumedSilent(last.address());
+        assertThat(safeCommand()).isEqualTo("heliograph failover orders");
+        assertThat(sim.status().worst().facts()).containsOnlyOnce(assumption);
+        assertThat(sim.operator
+                        .preflight(List.of("heliograph", "failover", "orders"))
+                        .warnings())
+                .contains(assumption);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"nothing, true, true", "strict, false, true", "pair, false, false", "dead master, false, false"})
+    void when_a_replica_goes_silent_then_the_advice_names_only_what_can_end_the_block(
+            String besides, boolean endsByItself, boolean offersDeclaration) {
+        Setup setup = Setup.semiSync(MARIADB, besides.equals("pair") ? 2 : 3);
+        start(besides.equals("strict") ? setup.strict() : setup);
+
+        last.powerOff();
+        if (besides.equals("dead master")) {
+            db1.kill();
+        }
+        sim.run(15_000);
+
+        assertThat(((Readiness.Blocked) sim.status().readiness()).blockers())
+                .filteredOn(each -> each.kind() == Blocker.Kind.UNSEEN_REPLICA)
+                .singleElement()
+                .satisfies(each -> {
+                    assertThat(each.message().contains(ReadinessText.MAY_VANISH))
+                            .isEqualTo(endsByItself);
+                    assertThat(lastResortOf(each.remedy()).contains("declare-stopped"))
+                            .isEqualTo(offersDeclaration);
+                });
+    }
+
+    @Test
     void when_a_failover_has_ignored_a_replica_then_the_finding_is_at_best_unknown() {
         startWithVanishedReplica(Setup.semiSync(MARIADB, 3));
         Runnable heal = isolateMasterWithApplication();
@@ -436,6 +501,14 @@ class LastingFaultsScenarioTest extends Scenario {
     }
 
     // ---- a pair
+
+    @ParameterizedTest
+    @CsvSource({"2, 1", "3, 0"})
+    void when_automatic_rebuild_is_on_then_the_advice_warns_only_a_pair(int servers, int warnings) {
+        start(Setup.semiSync(MARIADB, servers).autoRebuild());
+
+        assertThat(SetupText.autoRebuildWarnings(sim.cluster())).hasSize(warnings);
+    }
 
     @ParameterizedTest
     @CsvSource({MARIADB + ", true", MARIADB + ", false", MYSQL + ", true", MYSQL + ", false"})

@@ -1,20 +1,29 @@
 #!/usr/bin/env bash
 # Measures three daemons with one Consul each, and a minimal client that does the same writes in the same run.
 #
-#   integration-tests/bench.sh [--clusters N,M] [--publishes N] [--parts P,…] [--former COMMIT] [--no-build]
+#   integration-tests/bench.sh [OPTION...]
 #
-#   --clusters N,M   publish N clusters of five keys, then M; 1000,10000 by default
-#   --publishes N    time N single publishes; 200 by default
-#   --parts P,…      "single" publishes, "mass" for 1,000 at once, "detected" for promotions without a hook,
-#                    "monitoring" for the CPU time of probes, "failovers" for 100 and 1,000 automatic ones at once,
-#                    "work" for the round trips, logins and log entries of single operations, "capacity" for
-#                    false conditions with M monitored clusters, "growth" for groups of 100 clusters up to M,
-#                    "etcd" and "kubernetes" for these stores; default: the first three
-#   --former COMMIT  also build this commit, run its own benchmark, and print its figures beside the others
-#   --no-build       use the existing distribution and test classes
+#   --clusters N[,M]   publish N clusters of five keys, then M; 1000,10000 by default. No part uses more than M.
+#                      With N alone, "failovers" and "dark" run once, with exactly N clusters
+#   --publishes N      time N single publishes; 200 by default
+#   --parts P,…        "single" publishes, "mass" for 1,000 at once, "detected" for promotions without a hook,
+#                      "monitoring" for the CPU time of probes, "failovers" for 100 and 1,000 automatic ones at once,
+#                      "dark" for 300 clusters that lose the leader's data centre with a third of the masters,
+#                      "work" for the round trips, logins and log entries of single operations, "capacity" for
+#                      false conditions with M monitored clusters, "growth" for groups of 100 clusters up to M,
+#                      "etcd" and "kubernetes" for these stores; default: the first three
+#   --one-core         in "failovers" and "dark", confine all processes to one core after the set-up
+#   --max-gap SECONDS  in those parts, fail if this time passes between two finished failovers
+#   --timeout SECONDS  limit of each long step, such as an apply or the failovers; 600 by default
+#   --logs DIRECTORY   keeps the logs and the table; by default, a new directory in integration-tests/target/bench
+#   --former COMMIT    also build and measure this commit, and print its figures beside the others. Its nodes must
+#                      accept the configuration and the requests of today's benchmark
+#   --no-build         use the existing distributions and test classes
 #
-# Prints a Markdown table to standard output, and progress to standard error. It checks no limits. Needs a JDK 17 or
-# newer, a Consul on the PATH or in CONSUL (see install-servers.sh), and Maven unless --no-build is given.
+# Prints a Markdown table to standard output, also after a timeout, and progress to standard error. The exit code is 1
+# if a part has failed with the current build, and 2 if the benchmark cannot start. The nodes get HELIOGRAPH_JAVA_OPTS.
+# Needs a JDK 17 or newer, a Consul on the PATH or in CONSUL (see install-servers.sh), and Maven unless --no-build is
+# given.
 set -uo pipefail
 
 here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
@@ -26,6 +35,8 @@ publishes=200
 parts=single,mass,detected
 former=
 build=yes
+logs="$here/target/bench/$(date +%Y%m%d-%H%M%S)"
+properties=()
 
 fail() {
   printf 'bench: %s\n' "$*" >&2
@@ -38,20 +49,30 @@ while [ $# -gt 0 ]; do
     --publishes) [ $# -ge 2 ] || fail "$1 needs a value"; publishes="$2"; shift ;;
     --parts) [ $# -ge 2 ] || fail "$1 needs a value"; parts="$2"; shift ;;
     --former) [ $# -ge 2 ] || fail "$1 needs a value"; former="$2"; shift ;;
+    --logs) [ $# -ge 2 ] || fail "$1 needs a value"; logs="$2"; shift ;;
+    --max-gap | --timeout)
+      [[ "${2:-}" =~ ^[1-9][0-9]{0,4}$ ]] || fail "$1 must be a number of seconds, not '${2:-}'"
+      properties+=("-Dbench.${1#--}=$2")
+      shift
+      ;;
+    --one-core)
+      command -v taskset >/dev/null || fail "$1 needs taskset; install util-linux"
+      properties+=(-Dbench.one-core=true)
+      ;;
     --no-build) build=no ;;
     -h | --help)
-      sed -n '2,17s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
+      sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
       exit 0
       ;;
     *) fail "unknown argument $1; see --help" ;;
   esac
   shift
 done
-[[ "$clusters" =~ ^[0-9]{1,6},[0-9]{1,6}$ ]] || fail "--clusters must be two numbers separated by a comma, not '$clusters'"
+[[ "$clusters" =~ ^[0-9]{1,6}(,[0-9]{1,6})?$ ]] || fail "--clusters must be a number, or two separated by a comma, not '$clusters'"
 [[ "$publishes" =~ ^[1-9][0-9]{0,4}$ ]] || fail "--publishes must be a number, not '$publishes'"
 
-[[ "$parts," =~ ^((single|mass|detected|monitoring|failovers|work|capacity|growth|etcd|kubernetes),)+$ ]] ||
-  fail "--parts must be single, mass, detected, monitoring, failovers, work, capacity, growth, etcd or kubernetes, not '$parts'"
+[[ "$parts," =~ ^((single|mass|detected|monitoring|failovers|dark|work|capacity|growth|etcd|kubernetes),)+$ ]] ||
+  fail "--parts must be single, mass, detected, monitoring, failovers, dark, work, capacity, growth, etcd or kubernetes, not '$parts'"
 # shellcheck source=former-build.sh
 . "$here/former-build.sh"
 [ -z "$former" ] || require_commit "$former"
@@ -61,13 +82,17 @@ done
 
 java=java
 [ -z "${JAVA_HOME:-}" ] || java="$JAVA_HOME/bin/java"
+mkdir -p "$logs" || fail "cannot create $logs; choose another directory with --logs"
+logs="$(cd "$logs" && pwd)"
 cd "$here" || exit
+echo "bench: the logs are in $logs" >&2
 
-# Measures the distribution, with the class archives that an installation has.
+# Measures the distribution $1, with the class archives that an installation has. $2 names its logs and its table.
 measure() {
-  "$distribution/bin/heliograph" warm-up >&2 || fail "cannot create the class archives of $distribution"
-  "$java" -Xmx2g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 "-Dheliograph.home=$distribution" \
-    -cp "$here/target/test-classes:$(cat "$classpath_file")" io.heliograph.it.bench.Bench "${clusters%,*}" "${clusters#*,}" "$publishes" "$parts"
+  "$1/bin/heliograph" warm-up >&2 || fail "cannot create the class archives of $1"
+  "$java" -Xmx2g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dfile.encoding=UTF-8 -Dstdout.encoding=UTF-8 \
+    "-Dheliograph.home=$1" "${properties[@]}" -cp "$here/target/test-classes:$(cat "$classpath_file")" \
+    io.heliograph.it.bench.Bench "$clusters" "$publishes" "$parts" "$logs/$2" >"$logs/$2.md"
 }
 
 # Prints the table $1, with the columns of the table $2 appended to the row of the same title. A title that starts with "…" belongs to
@@ -82,32 +107,14 @@ join_tables() {
     END { for (i = 1; i <= rows; i++) if (order[i] in former) print "|" title[order[i]] "| | | |" former[order[i]] }' "$2" "$1"
 }
 
+[ -z "$former" ] || former_distribution="$(distribution_of "$former")" || exit
+measure "$distribution" current
+status=$?
 if [ -z "$former" ]; then
-  measure
-  exit
+  cat "$logs/current.md"
+else
+  (measure "$former_distribution" former) || echo "bench: the former build has not passed every part" >&2
+  sed -i '1s/Heliograph/former build/' "$logs/former.md"
+  if [ -s "$logs/former.md" ]; then join_tables "$logs/current.md" "$logs/former.md"; else cat "$logs/current.md"; fi
 fi
-
-# The API and the configuration differ between commits, so the former commit runs its own benchmark.
-work="$(mktemp -d)"
-trap 'rm -rf "$work"' EXIT
-export_commit "$former" "$work"
-ln -s "$here/.servers" "$work/integration-tests/.servers"
-former_bench="$work/integration-tests/bench.sh"
-[ -x "$former_bench" ] || fail "commit $former has no integration-tests/bench.sh"
-measure >"$work/now.md" || exit
-
-# A commit from before the part "failovers" lacks two parts, and calls a publish a failover.
-option=--publishes renamed=
-if ! grep -q -e --publishes "$former_bench"; then
-  option=--failovers renamed='s/failovers/publishes/; s/failover/publish/'
-  parts="$(tr , '\n' <<<"$parts" | grep -vxE 'failovers|capacity' | paste -sd ,)"
-fi
-grep -q '"work"' "$former_bench" || parts="$(tr , '\n' <<<"$parts" | grep -vx work | paste -sd ,)"
-"$former_bench" --clusters "$clusters" "$option" "$publishes" --parts "$parts" |
-  sed "1s/Heliograph/former build/; $renamed" >"$work/former.md" || exit
-
-# An older benchmark fails over only one number of clusters in a run.
-if [[ ",$parts," = *,failovers,* ]] && grep -q '^| 100 automatic' "$work/now.md" && ! grep -q '^| 100 automatic' "$work/former.md"; then
-  "$former_bench" --clusters 100,100 --parts failovers --no-build | tail -n +3 >>"$work/former.md" || exit
-fi
-join_tables "$work/now.md" "$work/former.md"
+exit "$status"

@@ -5,12 +5,14 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.heliograph.it.bench.RawConsul.Writes;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
+import io.heliograph.it.daemon.GroupBuilder;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.JsonResponse;
 import io.heliograph.it.daemon.Stores;
 import io.heliograph.it.servers.ConsulServer;
 import io.heliograph.it.servers.KubernetesApiServer;
+import io.heliograph.it.servers.ProcessLogs;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -22,6 +24,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -33,6 +36,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
 import java.util.function.DoubleConsumer;
 import java.util.function.IntFunction;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.DoubleStream;
 import java.util.stream.IntStream;
@@ -44,7 +48,9 @@ import org.awaitility.Awaitility;
  */
 public final class Bench implements AutoCloseable {
     private static final List<String> IDS = List.of("dc1", "dc2", "dc3");
-    static final Duration TIMEOUT = Duration.ofMinutes(10);
+    static final Duration TIMEOUT = Duration.ofSeconds(Long.getLong("bench.timeout", 600));
+    private static final String JAVA_OPTIONS = "HELIOGRAPH_JAVA_OPTS";
+    private static final int DARK_FLEET = 300;
     private static final int CLIENTS = 8;
     private static final int MASS = 1_000;
     /** Number of samples for the median of an operation that takes about a second. */
@@ -65,6 +71,7 @@ public final class Bench implements AutoCloseable {
     private static final int FSYNC_BYTES = 512;
 
     private final Map<String, ConsulServer> consuls = new LinkedHashMap<>();
+    private final List<ConsulServer> frozen = new ArrayList<>();
     final HeliographGroup group;
     private final Report report;
 
@@ -73,86 +80,110 @@ public final class Bench implements AutoCloseable {
         for (String id : IDS) {
             consuls.put(id, ConsulServer.start(id));
         }
-        var builder = HeliographGroup.builder().topology(topology);
+        var builder = groupBuilder().topology(topology);
         consuls.forEach((id, consul) -> builder.storeFor(id, Stores.consul("consul", consul)));
         group = builder.start();
     }
 
+    /** Nodes that log their garbage collections, and get the JVM options of this process's environment. */
+    static GroupBuilder groupBuilder() {
+        String options = "-Xlog:gc:stdout:utctime " + System.getenv().getOrDefault(JAVA_OPTIONS, "");
+        return HeliographGroup.builder().environment(Map.of(JAVA_OPTIONS, options));
+    }
+
     /**
-     * @param arguments two numbers of clusters to publish (the second only if it is higher), the number of single
-     *     publishes, and the parts to measure, separated by commas: {@code single}, {@code mass}, {@code detected},
-     *     {@code monitoring}, {@code failovers}, {@code work}, {@code capacity}, {@code growth}, {@code etcd},
-     *     {@code kubernetes}
+     * Prints the table, and exits with 1 if a part has failed. The other options of {@code bench.sh} are system
+     * properties, such as {@code bench.timeout}.
+     *
+     * @param arguments the values of {@code --clusters}, {@code --publishes}, {@code --parts} and {@code --logs}
      */
-    public static void main(String[] arguments) throws Exception {
-        int[] counts = Integer.parseInt(arguments[0]) < Integer.parseInt(arguments[1])
-                ? new int[] {Integer.parseInt(arguments[0]), Integer.parseInt(arguments[1])}
-                : new int[] {Integer.parseInt(arguments[0])};
-        int most = counts[counts.length - 1];
-        List<String> parts = List.of(arguments[3].split(","));
+    public static void main(String[] arguments) {
+        int[] given = Arrays.stream(arguments[0].split(","))
+                .mapToInt(Integer::parseInt)
+                .toArray();
+        int most = IntStream.of(given).max().orElseThrow();
+        int[] counts = IntStream.of(given[0], most).distinct().toArray();
+        IntUnaryOperator fleet = usual -> given.length == 1 ? most : Math.min(most, usual);
+        int publishes = Integer.parseInt(arguments[1]);
+        List<String> parts = List.of(arguments[2].split(","));
         Report report = new Report();
-        if (parts.contains("single")) {
-            measureSingle(report, counts, Integer.parseInt(arguments[2]));
-        }
-        if (parts.contains("mass")) {
-            try (Bench bench = new Bench(report, Map.of())) {
-                bench.register(most);
-                bench.measureMassPublish(Math.min(most, MASS));
-                bench.measurePublishAfterRestart(most);
+        Map<String, Report.Part> runs = new LinkedHashMap<>();
+        for (String part : parts) {
+            switch (part) {
+                case "single" -> runs.put(part, () -> measureSingle(report, counts, publishes));
+                case "mass" -> runs.put(part, () -> measureMass(report, most));
+                case "growth" -> runs.put(part, () -> measureGrowth(report, most));
+                case "detected", "monitoring" -> runs.put(
+                        "monitored", () -> measureMonitored(report, Math.min(most, MASS), parts));
+                case "work" -> runs.put(part, () -> measureWork(report));
+                case "failovers" -> IntStream.of(MASS / 10, MASS)
+                        .map(fleet)
+                        .forEach(count -> runs.put(
+                                part + "-" + count,
+                                () -> FailoverBench.measure(report, count, FailoverBench.Fault.DEAD_MASTERS)));
+                case "dark" -> runs.put(
+                        part,
+                        () -> FailoverBench.measure(
+                                report, fleet.applyAsInt(DARK_FLEET), FailoverBench.Fault.DARK_DATA_CENTRE));
+                case "capacity" -> runs.put(part, () -> measureCapacity(report, most));
+                case "etcd" -> runs.put(part, () -> measureEtcd(report, counts[0], publishes));
+                case "kubernetes" -> runs.put(part, () -> measureKubernetes(report, counts[0], publishes));
+                default -> throw new IllegalArgumentException("unknown part " + part);
             }
         }
-        if (parts.contains("growth")) {
-            try (Bench bench = new Bench(report, Map.of())) {
-                for (int count = 100; count <= most; count = count == 10_000 ? 50_000 : 10 * count) {
-                    bench.measureSize(count);
-                }
-            }
-        }
-        if (parts.contains("detected") || parts.contains("monitoring")) {
-            measureMonitored(report, Math.min(most, MASS), parts);
-        }
-        if (parts.contains("work")) {
-            try (MonitoringBench bench = new MonitoringBench(report, 1)) {
-                bench.measureWork();
-            }
-        }
-        if (parts.contains("failovers")) {
-            for (int count : IntStream.of(MASS / 10, MASS)
-                    .map(size -> Math.min(most, size))
-                    .distinct()
-                    .toArray()) {
-                try (MonitoringBench bench = new MonitoringBench(report, count)) {
-                    report.add(
-                            "first `heliograph apply` of " + count + " clusters with automatic failover",
-                            bench.apply(true));
-                    bench.measureFailovers();
-                }
-            }
-        }
-        if (parts.contains("capacity")) {
-            try (MonitoringBench bench = new MonitoringBench(report, most)) {
-                report.add("first `heliograph apply` of " + most + " monitored clusters", bench.apply(false));
-                bench.measureCapacity();
-            }
-        }
-        if (parts.contains("etcd")) {
-            try (RawEtcd one = new RawEtcd();
-                    RawEtcd two = new RawEtcd();
-                    RawEtcd three = new RawEtcd()) {
-                new StoreBench(List.of(one, two, three))
-                        .measure(report, "etcd", counts[0], Integer.parseInt(arguments[2]));
-            }
-        }
-        if (parts.contains("kubernetes")) {
-            try (KubernetesApiServer server = KubernetesApiServer.start()) {
-                new StoreBench(List.of(
-                                new RawKubernetes(server, "dc1"),
-                                new RawKubernetes(server, "dc2"),
-                                new RawKubernetes(server, "dc3")))
-                        .measure(report, "Kubernetes", counts[0], Integer.parseInt(arguments[2]));
-            }
-        }
+        runs.forEach((name, run) -> {
+            ProcessLogs.keepIn(Path.of(arguments[3], name));
+            report.attempt(name, run);
+        });
         report.print(System.out);
+        System.exit(report.hasFailed() ? 1 : 0);
+    }
+
+    private static void measureMass(Report report, int count) throws Exception {
+        try (Bench bench = new Bench(report, Map.of())) {
+            bench.register(count);
+            bench.measureMassPublish(Math.min(count, MASS));
+            bench.measurePublishAfterRestart(count);
+        }
+    }
+
+    private static void measureGrowth(Report report, int most) throws Exception {
+        try (Bench bench = new Bench(report, Map.of())) {
+            for (int count = 100; count <= most; count = count == 10_000 ? 50_000 : 10 * count) {
+                bench.measureSize(count);
+            }
+        }
+    }
+
+    private static void measureWork(Report report) throws Exception {
+        try (MonitoringBench bench = new MonitoringBench(report, 1)) {
+            bench.measureWork();
+        }
+    }
+
+    private static void measureCapacity(Report report, int count) throws Exception {
+        try (MonitoringBench bench = new MonitoringBench(report, count)) {
+            report.add("first `heliograph apply` of " + count + " monitored clusters", bench.apply(false));
+            bench.measureCapacity();
+        }
+    }
+
+    private static void measureEtcd(Report report, int count, int publishes) throws Exception {
+        try (RawEtcd one = new RawEtcd();
+                RawEtcd two = new RawEtcd();
+                RawEtcd three = new RawEtcd()) {
+            new StoreBench(List.of(one, two, three)).measure(report, "etcd", count, publishes);
+        }
+    }
+
+    private static void measureKubernetes(Report report, int count, int publishes) throws Exception {
+        try (KubernetesApiServer server = KubernetesApiServer.start()) {
+            new StoreBench(List.of(
+                            new RawKubernetes(server, "dc1"),
+                            new RawKubernetes(server, "dc2"),
+                            new RawKubernetes(server, "dc3")))
+                    .measure(report, "Kubernetes", count, publishes);
+        }
     }
 
     private static void measureSingle(Report report, int[] counts, int publishes) throws Exception {
@@ -166,7 +197,9 @@ public final class Bench implements AutoCloseable {
             bench.measurePublishes("one publish visible in all three", publishes, PAUSE);
             bench.measurePublishes("publishes without a pause, visible in all three", publishes, Duration.ZERO);
             for (int callers : new int[] {1, 8, 32}) {
-                bench.measureCallers(callers, Math.max(1, 4 * publishes / callers));
+                if (callers <= counts[counts.length - 1]) {
+                    bench.measureCallers(callers, Math.max(1, 4 * publishes / callers));
+                }
             }
             bench.measureCatchUp(counts[counts.length - 1]);
             bench.measureRestart(counts[counts.length - 1]);
@@ -185,13 +218,28 @@ public final class Bench implements AutoCloseable {
         System.err.println("bench: " + text);
     }
 
+    private static void checkTimeout(long startedNanos, String what) {
+        if (seconds(startedNanos) > TIMEOUT.toSeconds()) {
+            throw new IllegalStateException(what + " after " + TIMEOUT.toSeconds() + " s");
+        }
+    }
+
+    /** Freezes a node and its Consul, so that their connections stay open and silent. */
+    void freeze(HeliographNode node) {
+        node.pause();
+        consuls.get(node.id()).pause();
+        frozen.add(consuls.remove(node.id()));
+    }
+
     private void register(int count) {
+        long started = System.nanoTime();
         inParallel(IntStream.range(0, CLIENTS)
                 .<Callable<Void>>mapToObj(client -> () -> {
                     HeliographNode leader = leader();
                     for (int i = client; i < count; i += CLIENTS) {
                         JsonResponse response = leader.put("/v1/clusters/c" + i, Map.of("master", "127.0.0.1:3306"));
                         while (response.status() >= 500) {
+                            checkTimeout(started, "c" + i + " is not registered");
                             leader = leader();
                             response = leader.put("/v1/clusters/c" + i, Map.of("master", "127.0.0.1:3306"));
                         }
@@ -210,7 +258,7 @@ public final class Bench implements AutoCloseable {
             new Thread(() -> {
                         try {
                             done.complete(task.call());
-                        } catch (Exception e) {
+                        } catch (Exception | AssertionError e) {
                             done.completeExceptionally(e);
                         }
                     })
@@ -556,6 +604,7 @@ public final class Bench implements AutoCloseable {
             calls.put(i, call(nodes.get(i % nodes.size()), i, master));
         }
         while (!calls.isEmpty()) {
+            checkTimeout(started, calls.size() + " publishes are not accepted");
             Map<Integer, Socket> repeated = new LinkedHashMap<>();
             for (Map.Entry<Integer, Socket> each : calls.entrySet()) {
                 try (Socket call = each.getValue()) {
@@ -624,6 +673,7 @@ public final class Bench implements AutoCloseable {
 
     private static Socket call(URI node, int cluster, String master) throws IOException {
         Socket socket = new Socket(node.getHost(), node.getPort());
+        socket.setSoTimeout(Math.toIntExact(TIMEOUT.toMillis()));
         String body = "{\"master\":\"" + master + "\"}";
         socket.getOutputStream()
                 .write(("PUT /v1/clusters/c" + cluster + "/master HTTP/1.1\r\nHost: " + node.getAuthority()
@@ -729,6 +779,7 @@ public final class Bench implements AutoCloseable {
     @Override
     public void close() {
         group.close();
+        frozen.forEach(ConsulServer::close);
         consuls.values().forEach(ConsulServer::close);
     }
 }

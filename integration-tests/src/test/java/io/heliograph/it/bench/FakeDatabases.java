@@ -23,8 +23,8 @@ final class FakeDatabases implements AutoCloseable {
 
     /** The process of the clusters from {@code first} to before {@code end}. */
     private record Host(int first, int end, Process process, Writer orders, BufferedReader responses) {
-        void send(Order order, int from, int to) throws IOException {
-            orders.write(order + " " + Math.max(first, from) + " " + Math.min(end, to) + "\n");
+        void send(String order, int from, int to) throws IOException {
+            orders.write(Math.max(first, from) + " " + Math.min(end, to) + " " + order + "\n");
             orders.flush();
         }
 
@@ -73,8 +73,22 @@ final class FakeDatabases implements AutoCloseable {
         return host(cluster, number) + ":" + FakeServer.PORT;
     }
 
+    /** Each cluster has one server in each data centre, and each data centre has a third of the masters. */
+    static String dataCentre(int cluster, int number) {
+        return "dc" + (1 + (cluster + number - 1) % 3);
+    }
+
+    /** Silences all servers of a {@link #dataCentre}. */
+    void darken(String dataCentre) {
+        send(Order.DARKEN + " " + dataCentre, 0, Integer.MAX_VALUE);
+    }
+
     /** Applies an order to the clusters from {@code from} to before {@code to}, and returns the responses. */
     List<String> order(Order order, int from, int to) {
+        return send(order.name(), from, to);
+    }
+
+    private List<String> send(String order, int from, int to) {
         List<Host> affected = hosts.stream()
                 .filter(host -> host.first < to && from < host.end)
                 .toList();
@@ -93,11 +107,11 @@ final class FakeDatabases implements AutoCloseable {
     }
 
     /**
-     * The {@link System#nanoTime} at which each cluster that the nodes have failed over began to accept writes; sorted.
+     * The {@link System#nanoTime} at which each cluster's new master began to accept writes; 0 without a new master.
      * Linux has one such clock for all processes.
      */
     long[] acceptingNanos() {
-        return numbers(Order.REPORT).filter(nanos -> nanos != 0).sorted().toArray();
+        return numbers(Order.REPORT).toArray();
     }
 
     /** The response of each cluster to an order that returns a number. */

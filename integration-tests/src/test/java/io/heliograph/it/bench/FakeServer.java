@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -18,6 +19,7 @@ final class FakeServer {
 
     static final int PORT = 3306;
 
+    private static final int NET_TIMEOUT_SECONDS = 4;
     private static final Pattern ASSIGNMENT = Pattern.compile("global (\\w+) = ([^,]*)");
     private static final Pattern SOURCE_HOST = Pattern.compile("source_host = '([^']*)'");
     private static final Map<String, String> NO_ROW = Map.of();
@@ -39,7 +41,7 @@ final class FakeServer {
             "gtid_mode",
             "ON",
             "replica_net_timeout",
-            "4",
+            Integer.toString(NET_TIMEOUT_SECONDS),
             "rpl_semi_sync_source_timeout",
             "86400000",
             "rpl_semi_sync_source_wait_point",
@@ -57,6 +59,7 @@ final class FakeServer {
     private boolean isReceiverSemiSync;
     private boolean hasTestChannel;
     private boolean isStopped;
+    private long darkNanos;
     private long promotedNanos;
     private long acceptingNanos;
 
@@ -79,6 +82,20 @@ final class FakeServer {
     void stop() {
         replicas.values().forEach(FakeServer::replicate);
         isStopped = true;
+    }
+
+    /** Cuts this server off. Its replicas notice that after their net timeout, and its master keeps counting it. */
+    void darken() {
+        replicas.values().forEach(FakeServer::replicate);
+        darkNanos = System.nanoTime();
+    }
+
+    boolean isDark() {
+        return darkNanos != 0;
+    }
+
+    private boolean isDarkBeyondNetTimeout() {
+        return isDark() && System.nanoTime() - darkNanos > TimeUnit.SECONDS.toNanos(NET_TIMEOUT_SECONDS);
     }
 
     boolean isStopped() {
@@ -125,9 +142,13 @@ final class FakeServer {
     }
 
     private void noteAcceptance() {
-        if (promotedNanos != 0 && acceptingNanos == 0 && isOn(WAITS_FOR_ACKS) && semiSyncClients() > 0) {
+        if (promotedNanos != 0 && acceptingNanos == 0 && waitsForAcks() && semiSyncClients() > 0) {
             acceptingNanos = System.nanoTime();
         }
+    }
+
+    boolean waitsForAcks() {
+        return isOn(WAITS_FOR_ACKS);
     }
 
     private boolean isOn(String variable) {
@@ -135,7 +156,7 @@ final class FakeServer {
     }
 
     private boolean isConnected() {
-        return isReceiving && source != null && !source.isStopped && !isStopped;
+        return isReceiving && source != null && !source.isStopped && !source.isDarkBeyondNetTimeout() && !isStopped;
     }
 
     private long semiSyncClients() {
@@ -215,7 +236,8 @@ final class FakeServer {
     }
 
     private String heartbeats() {
-        return Long.toString(System.nanoTime() / 250_000_000);
+        long lastHeard = source != null && source.isDark() ? source.darkNanos : System.nanoTime();
+        return Long.toString(lastHeard / 250_000_000);
     }
 
     private String position() {
@@ -241,7 +263,7 @@ final class FakeServer {
                 "counters",
                 "threads_connected=10 rpl_semi_sync_source_wait_sessions=0 rpl_semi_sync_source_clients="
                         + semiSyncClients()
-                        + " rpl_semi_sync_source_status=" + (isOn(WAITS_FOR_ACKS) ? "ON" : "OFF")
+                        + " rpl_semi_sync_source_status=" + (waitsForAcks() ? "ON" : "OFF")
                         + " rpl_semi_sync_replica_status=" + (isReceiverSemiSync ? "ON" : "OFF"));
         return row;
     }

@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
 
 /**
  * A process of {@link FakeDatabases}: serves a range of clusters over the MySQL protocol, on one thread. Reads lines of
- * the form {@code ORDER FIRST END} from standard input, and responds to each with a line. Ends when its input does.
+ * the form {@code FIRST END ORDER [DC]} from standard input, and responds to each with a line. Ends with its input.
  */
 final class FakeServerHost {
 
@@ -40,6 +40,8 @@ final class FakeServerHost {
     /** What the benchmark can do to a range of clusters. */
     enum Order {
         STOP_MASTER,
+        /** The servers of a data centre send nothing more, and close no connection. */
+        DARKEN,
         /** Promotes the first replica, and repoints the second. */
         PROMOTE,
         /** These two apply to the second replica. */
@@ -47,6 +49,8 @@ final class FakeServerHost {
         START_REPLICATION,
         /** Responds with the {@link FakeServer#acceptingNanos} of each cluster's new master. */
         REPORT,
+        /** Responds with 1 for each cluster whose first master waits for ACKs, otherwise 0. */
+        COUNT_SEMI_SYNC_MASTERS,
         /** Responds with the number of logins to each cluster's servers so far, without those of probes. */
         COUNT_LOGINS,
         /** Likewise for round trips after the login. Statements that arrive together are one round trip. */
@@ -78,8 +82,9 @@ final class FakeServerHost {
         for (String line = orders.readLine(); line != null; line = orders.readLine()) {
             String[] words = line.split(" ", -1);
             System.out.println(host.loop
-                    .submit(() -> IntStream.range(Integer.parseInt(words[1]), Integer.parseInt(words[2]))
-                            .mapToObj(cluster -> host.carryOut(Order.valueOf(words[0]), cluster))
+                    .submit(() -> IntStream.range(Integer.parseInt(words[0]), Integer.parseInt(words[1]))
+                            .mapToObj(cluster ->
+                                    host.carryOut(Order.valueOf(words[2]), cluster, words.length > 3 ? words[3] : ""))
                             .collect(Collectors.joining(" ")))
                     .get());
         }
@@ -120,18 +125,24 @@ final class FakeServerHost {
         loop.execute(() -> track.accept(port));
     }
 
-    private String carryOut(Order order, int cluster) {
+    private String carryOut(Order order, int cluster, String dataCentre) {
         switch (order) {
             case STOP_MASTER -> {
                 server(cluster, 1).stop();
                 List.copyOf(channels.get(server(cluster, 1))).forEach(Channel::close);
             }
+            case DARKEN -> IntStream.rangeClosed(1, 3)
+                    .filter(number -> FakeDatabases.dataCentre(cluster, number).equals(dataCentre))
+                    .forEach(number -> server(cluster, number).darken());
             case PROMOTE -> {
                 server(cluster, 2).promote();
                 server(cluster, 3).changeSource(server(cluster, 2));
             }
             case STOP_REPLICATION, START_REPLICATION -> server(cluster, 3)
                     .setReplicating(order == Order.START_REPLICATION);
+            case COUNT_SEMI_SYNC_MASTERS -> {
+                return server(cluster, 1).waitsForAcks() ? "1" : "0";
+            }
             case COUNT_LOGINS -> {
                 return logins.getOrDefault(cluster, 0).toString();
             }
@@ -168,6 +179,9 @@ final class FakeServerHost {
 
         @Override
         public void channelActive(ChannelHandlerContext client) {
+            if (server.isDark()) {
+                return;
+            }
             ByteBuf out = client.alloc().buffer();
             packet(out, greeting -> {
                 greeting.writeByte(10).writeCharSequence("8.4.0\0", ISO_8859_1);
@@ -182,6 +196,9 @@ final class FakeServerHost {
 
         @Override
         protected void channelRead0(ChannelHandlerContext client, ByteBuf message) {
+            if (server.isDark()) {
+                return;
+            }
             if (server.isStopped() || (isLoggedIn && message.getByte(HEADER_BYTES) != COM_QUERY)) {
                 client.close();
                 return;

@@ -9,6 +9,7 @@ import io.heliograph.it.bench.RawConsul.Writes;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographNode;
+import io.heliograph.it.daemon.NoResponseException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,8 +17,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiFunction;
 import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
@@ -34,13 +36,11 @@ final class MonitoringBench implements AutoCloseable {
     private static final int SOME_CLUSTERS_FAILED = 5;
     private static final int MAX_APPLY_RUNS = 5;
 
-    private static final Pattern CONDITION = Pattern.compile("Condition of (o\\d+) is (?!none)([a-z-]+): .*");
-
     private final Report report;
     private final int count;
     private final Path password = Files.writeString(Files.createTempFile("password", ""), "any");
-    private final FakeDatabases databases;
-    private final Bench bench;
+    final FakeDatabases databases;
+    final Bench bench;
 
     MonitoringBench(Report report, int count) throws IOException {
         this.report = report;
@@ -58,15 +58,15 @@ final class MonitoringBench implements AutoCloseable {
      * @return its duration and the number of runs, for the report
      */
     String apply(boolean isAutomatic) throws IOException {
+        return apply(isAutomatic, FakeDatabases::address);
+    }
+
+    /** @param server returns {@code HOST:PORT[@DC]} for the numbers of a cluster and of its server */
+    String apply(boolean isAutomatic, BiFunction<Integer, Integer, String> server) throws IOException {
         progress("applying " + count + " clusters");
         String clusters = IntStream.range(0, count)
                 .mapToObj(i -> "  o%d: { servers: ['%s', '%s', '%s'], auto-failover: %s }\n"
-                        .formatted(
-                                i,
-                                FakeDatabases.address(i, 1),
-                                FakeDatabases.address(i, 2),
-                                FakeDatabases.address(i, 3),
-                                isAutomatic))
+                        .formatted(i, server.apply(i, 1), server.apply(i, 2), server.apply(i, 3), isAutomatic))
                 .collect(Collectors.joining());
         Path file = Files.writeString(Files.createTempFile("clusters", ".yaml"), "clusters:\n" + clusters);
         long started = System.nanoTime();
@@ -106,8 +106,9 @@ final class MonitoringBench implements AutoCloseable {
                 report, bench.leader(), "CPU of a leader that monitors " + count + " clusters of three servers");
         List<String> logs =
                 bench.group.nodes().stream().map(HeliographNode::log).toList();
-        List<MatchResult> conditions =
-                logs.stream().flatMap(log -> CONDITION.matcher(log).results()).toList();
+        List<MatchResult> conditions = logs.stream()
+                .flatMap(log -> NodeLogs.CONDITION.matcher(log).results())
+                .toList();
         long clusters =
                 conditions.stream().map(found -> found.group(1)).distinct().count();
         report.add("… clusters for which any node has shown a condition", Long.toString(clusters));
@@ -146,7 +147,7 @@ final class MonitoringBench implements AutoCloseable {
         Thread.sleep(PROMOTION.toMillis());
         long started = System.nanoTime();
         databases.order(Order.PROMOTE, single.length, count);
-        double all = secondsUntilPublished(started);
+        double all = secondsUntilPublished(started, count);
         report.add("… " + (count - single.length) + " at once", all, bench.rawPublish(count, Writes.KEYS));
     }
 
@@ -175,7 +176,7 @@ final class MonitoringBench implements AutoCloseable {
         }
         countWork("one automatic failover", () -> {
             databases.order(Order.STOP_MASTER, 0, 1);
-            return secondsUntilPublished(System.nanoTime());
+            return secondsUntilPublished(System.nanoTime(), count);
         });
     }
 
@@ -188,45 +189,27 @@ final class MonitoringBench implements AutoCloseable {
         report.add(title, work().since(before));
     }
 
-    private void awaitProtected() {
-        HeliographNode leader = bench.leader();
-        for (int i = 0; i < count; i++) {
-            String cluster = "/v1/clusters/o" + i;
-            Awaitility.await(cluster + " is protected")
-                    .atMost(Bench.TIMEOUT)
-                    .pollDelay(Duration.ZERO)
-                    .until(() ->
-                            leader.get(cluster).body().findPath("protected").asBoolean());
-        }
-    }
-
-    /** All masters die, and the nodes replace them. The clusters must have automatic failover. */
-    void measureFailovers() throws Exception {
-        awaitProtected();
-        Thread.sleep(REST.multipliedBy(2).toMillis());
-        progress("all masters die");
-        Duration nodes = bench.cpuOfNodes();
-        Duration fakes = databases.cpuTime();
-        long started = System.nanoTime();
-        databases.order(Order.STOP_MASTER, 0, count);
-        long[] accepting = Awaitility.await("all clusters accept writes")
+    void awaitProtected() {
+        HeliographNode node = bench.leader();
+        AtomicInteger next = new AtomicInteger();
+        Awaitility.await("all clusters are protected")
                 .atMost(Bench.TIMEOUT)
-                .pollInterval(Duration.ofMillis(500))
-                .until(databases::acceptingNanos, nanos -> nanos.length == count);
-        nodes = bench.cpuOfNodes().minus(nodes);
-        fakes = databases.cpuTime().minus(fakes);
-        report.add(
-                count + " automatic failovers at once, until the first cluster accepts writes",
-                Report.format((accepting[0] - started) / 1e9));
-        report.add("… the median", Report.format((accepting[count / 2] - started) / 1e9));
-        report.add("… the last", Report.format((accepting[count - 1] - started) / 1e9));
-        report.add("… CPU time of the three nodes until then", Report.format(nodes.toNanos() / 1e9));
-        report.add("… CPU time of the fake servers", Report.format(fakes.toNanos() / 1e9));
-        report.add("… until all three Consuls name all new masters", Report.format(secondsUntilPublished(started)));
+                .ignoreException(NoResponseException.class)
+                .until(() -> {
+                    while (next.get() < count
+                            && node.get("/v1/clusters/o" + next)
+                                    .body()
+                                    .findPath("protected")
+                                    .asBoolean()) {
+                        next.incrementAndGet();
+                    }
+                    return next.get() == count;
+                });
     }
 
-    private double secondsUntilPublished(long started) throws Exception {
-        return bench.secondsUntil(started, count, entry -> entry.value().matches("127\\.1[23]\\..*:.*"));
+    /** Seconds from a {@link System#nanoTime} until each running Consul names this many new masters. */
+    double secondsUntilPublished(long started, int masters) throws Exception {
+        return bench.secondsUntil(started, masters, entry -> entry.value().matches("127\\.1[23]\\..*:.*"));
     }
 
     @Override

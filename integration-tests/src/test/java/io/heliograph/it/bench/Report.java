@@ -5,12 +5,40 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.assertj.core.util.Throwables;
 
 /** Markdown table of measured times, raw limits and their ratios. docs/design/benchmarks.md has the same titles. */
 final class Report {
     private record Row(String title, String heliograph, String raw, String ratio) {}
 
+    interface Part {
+        void measure() throws Exception;
+    }
+
     private final List<Row> rows = new ArrayList<>();
+    private final List<Row> failures = new ArrayList<>();
+
+    /** Runs a part of the benchmark. If it throws, its rows stay, and a further row gives the reason. */
+    void attempt(String name, Part part) {
+        try {
+            part.measure();
+        } catch (Exception | AssertionError e) {
+            Bench.progress(name + " has failed: " + Throwables.getStackTrace(e));
+            fail(name, Objects.toString(e.getMessage(), e.toString()));
+        }
+    }
+
+    /** Ends the table with the first line of the reason, and makes the benchmark exit with 1. */
+    void fail(String name, String reason) {
+        failures.add(new Row(
+                "**FAILED**: " + name, reason.lines().findFirst().orElse("").replace('|', '/'), "", ""));
+    }
+
+    boolean hasFailed() {
+        return !failures.isEmpty();
+    }
 
     /** Adds a row with a raw limit. Both times are in seconds. */
     void add(String title, double seconds, double rawSeconds) {
@@ -32,8 +60,9 @@ final class Report {
     void print(PrintStream out) {
         out.println("| | Heliograph | raw limit | ratio |");
         out.println("|---|---|---|---|");
-        rows.forEach(
-                row -> out.printf("| %s | %s | %s | %s |%n", row.title(), row.heliograph(), row.raw(), row.ratio()));
+        Stream.concat(rows.stream(), failures.stream())
+                .forEach(row ->
+                        out.printf("| %s | %s | %s | %s |%n", row.title(), row.heliograph(), row.raw(), row.ratio()));
     }
 
     /** The percentile of unsorted values: 0.5 is the median. */

@@ -48,7 +48,7 @@ final class StoreBench {
     }
 
     void measure(Report report, String kind, int clusters, int publishes) throws InterruptedException {
-        GroupBuilder builder = HeliographGroup.builder();
+        GroupBuilder builder = Bench.groupBuilder();
         for (int i = 0; i < stores.size(); i++) {
             builder.storeFor(IDS.get(i), stores.get(i).configuration());
             stores.get(i).watch(changes.get(i)::release);

@@ -29,13 +29,19 @@ public final class ProcessLogs implements BeforeAllCallback, TestInstancePreCons
         enter(context);
     }
 
+    /** For a program outside JUnit: keeps the output of all later processes in this directory. */
+    public static void keepIn(Path directory) {
+        current = directory.toAbsolutePath();
+    }
+
     private static void enter(ExtensionContext context) {
         current = Path.of("target", "logs", context.getRequiredTestClass().getSimpleName())
                 .toAbsolutePath();
     }
 
     /**
-     * Returns the log file of the process that runs in this directory. Outside JUnit, it is deleted with the directory.
+     * Returns the log file of the process that runs in this directory. Without JUnit and {@link #keepIn}, it is
+     * deleted with the directory.
      */
     static Path fileFor(TestDirectory directory) {
         Path logs = current;

@@ -31,7 +31,8 @@ class NightlyScriptTest {
                 Documentation.file(".ci/nightly"),
                 Files.createDirectory(root.resolve(".ci")).resolve("nightly"));
         Files.createDirectories(root.resolve("integration-tests"));
-        for (String name : List.of("install-servers.sh", "run-tests.sh", "faults.sh", "traffic.sh", "with-docker.sh")) {
+        for (String name : List.of(
+                "install-servers.sh", "run-tests.sh", "faults.sh", "traffic.sh", "bench.sh", "with-docker.sh")) {
             fake(name, "exit 0");
         }
         Files.createDirectory(root.resolve("deploy"));
@@ -129,5 +130,14 @@ class NightlyScriptTest {
                         command + "--logs target/nightly/production/mariadb",
                         command + "--async --logs target/nightly/production/async",
                         command + "--server mysql-8.4 --logs target/nightly/production/mysql");
+    }
+
+    @Test
+    void when_the_benchmark_fails_then_the_part_overload_fails() throws IOException {
+        fake("bench.sh", "exit 1");
+
+        assertThat(String.join("\n", summary(nightly("overload"))))
+                .startsWith("FAILED overload")
+                .contains("--one-core --max-gap 15");
     }
 }

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code bin/heliograph}, and the files that are installed with it. */
@@ -55,6 +56,22 @@ class StartScriptIT {
 
         assertThat(run(script, watched, out, server).stdout()).contains(FROM_ARCHIVE);
         assertThat(home.resolve("cache")).isDirectoryContaining("glob:**server.jsa");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "server, HELIOGRAPH_JAVA_OPTS, -Xmx300m, G1",
+        "status, HELIOGRAPH_JAVA_OPTS, -Xmx300m, Serial",
+        "server, HELIOGRAPH_JAVA_OPTS, -XX:+UseSerialGC, Serial",
+        "status, HELIOGRAPH_JAVA_OPTS, -XX:+UseG1GC, G1",
+        "server, JAVA_TOOL_OPTIONS, -XX:+UseParallelGC, Parallel"
+    })
+    void when_the_user_chooses_a_collector_then_it_replaces_the_default(
+            String command, String variable, String option, String collector) throws Exception {
+        Map<String, String> environment = Map.of(variable, option + " -XX:+PrintCommandLineFlags");
+        CliResult result = Distribution.cli(List.of(command, "--help"), environment);
+        assertThat(result.exitCode()).as(result.toString()).isZero();
+        assertThat(result.stdout()).contains("-XX:+Use" + collector + "GC");
     }
 
     /** Cron jobs run without a locale. The error message must repeat the argument unchanged. */

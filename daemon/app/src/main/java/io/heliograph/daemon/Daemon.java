@@ -147,6 +147,7 @@ public final class Daemon implements AutoCloseable {
         ApiServer server = openPorts(configuration, authenticator, parts);
         DataDirectory directory = openDirectory(configuration, parts);
         Metrics metrics = new Metrics();
+        parts.add(metrics.watchGcPauses(configuration.raft().electionTimeout()));
         Delivery delivery = parts.add(
                 new Delivery(() -> machine.state().desired(), () -> owner(configuration, machine.state()), metrics));
         StoreManager stores = openStores(configuration, directory, machine, delivery, parts);

@@ -133,6 +133,11 @@ public final class Metrics implements DeliveryMetrics {
         new UptimeMetrics().bindTo(registry);
     }
 
+    /** Adds {@code jvm_gc_pause_seconds}, and logs long pauses, until the caller closes the result. */
+    public GcPauses watchGcPauses(Duration electionTimeout) {
+        return new GcPauses(registry, electionTimeout);
+    }
+
     /** Counts a new leader, or a new term of the same one. */
     public void leaderChanged() {
         leaderChanges.increment();

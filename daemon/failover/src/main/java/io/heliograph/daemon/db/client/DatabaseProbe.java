@@ -33,7 +33,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -59,7 +58,9 @@ public final class DatabaseProbe implements AutoCloseable {
     private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(30);
 
     private static final Duration ADDRESS_TTL = Duration.ofSeconds(10);
-    private static final Duration STALL_THRESHOLD = Duration.ofMillis(200);
+
+    /** A probe that has lasted this many times its timeout has spent most of that time in this node. */
+    private static final int STALL_FACTOR = 2;
 
     /** The hosts that replicas connect from, in the column {@code client}. */
     static final String MYSQL_REPLICA_HOSTS =
@@ -418,9 +419,7 @@ public final class DatabaseProbe implements AutoCloseable {
      * {@link #probe}.
      */
     CompletableFuture<ServerSession> openSession(HostPort server, boolean isAdmin) {
-        return connect(server, isAdmin ? adminLogins : logins)
-                .orTimeout(2 * timeout.toMillis(), TimeUnit.MILLISECONDS)
-                .thenApply(ServerSession::new);
+        return connect(server, isAdmin ? adminLogins : logins).thenApply(ServerSession::new);
     }
 
     /** Adds the blocked writes of a master. Runs on the event loop. */
@@ -442,20 +441,16 @@ public final class DatabaseProbe implements AutoCloseable {
         });
     }
 
-    /** Times out on the event loop, so that a stall of this node (load, GC pause) is not mistaken for a dead server. */
+    /** An error after a long stall of this node proves nothing: the server may have stopped waiting for the login. */
     private CompletableFuture<ServerStatus> withTimeout(CompletableFuture<ServerStatus> response) {
-        loop.execute(() -> {
-            long end = System.nanoTime() + timeout.toNanos();
-            Future<?> timer = loop.schedule(
-                    () -> response.completeExceptionally(
-                            System.nanoTime() - end < STALL_THRESHOLD.toNanos()
-                                    ? new TimeoutException()
-                                    : new CancellationException("this node stalled during the probe")),
-                    timeout.toMillis(),
-                    TimeUnit.MILLISECONDS);
-            response.whenComplete((status, failure) -> timer.cancel(false));
-        });
-        return response;
+        long stalledAt = System.nanoTime() + STALL_FACTOR * timeout.toNanos();
+        ServerTimeout.limit(response, timeout, loop);
+        return response.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                System.nanoTime() - stalledAt < 0
+                                || failure instanceof TimeoutException
+                                || failure.getCause() instanceof TimeoutException
+                        ? failure
+                        : new CancellationException("this node stalled during the probe")));
     }
 
     /**
@@ -509,10 +504,14 @@ public final class DatabaseProbe implements AutoCloseable {
             ChannelFuture connecting = new Bootstrap()
                     .group(loop)
                     .channel(NioSocketChannel.class)
-                    .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, Math.toIntExact(timeout.toMillis()))
+                    .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, 0)
                     .handler(connection)
                     .connect(new InetSocketAddress(address, server.port()));
+            CompletableFuture<Boolean> established = new CompletableFuture<>();
+            ServerTimeout.limit(established, timeout, loop);
+            established.exceptionally(connection.loggedIn::completeExceptionally);
             connecting.addListener(connected -> {
+                established.complete(true);
                 Throwable cause = connected.cause();
                 if (cause instanceof ChannelException) {
                     // this node has too many open files, for example
@@ -522,13 +521,12 @@ public final class DatabaseProbe implements AutoCloseable {
                     connection.loggedIn.completeExceptionally(cause);
                 }
             });
-            // a login that hangs
-            loop.schedule(
-                    () -> connection.loggedIn.isDone()
-                            ? connecting
-                            : connecting.channel().close(),
-                    2 * timeout.toMillis(),
-                    TimeUnit.MILLISECONDS);
+            ServerTimeout.limit(connection.loggedIn, timeout.multipliedBy(2), loop);
+            connection.loggedIn.whenComplete((open, failure) -> {
+                if (failure instanceof TimeoutException) {
+                    connecting.channel().close();
+                }
+            });
             return connection.loggedIn;
         });
     }

@@ -72,21 +72,32 @@ final class ServerSession implements AutoCloseable {
 
     <T> T await(CompletableFuture<T> response, Duration timeout) throws ServerError, IOException {
         try {
-            return response.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
+            return get(response, timeout);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof ServerError error) {
                 throw error;
             }
             close();
             Throwable cause = Objects.requireNonNullElse(e.getCause(), e);
-            throw new IOException(Objects.requireNonNullElse(cause.getMessage(), cause.toString()), e);
-        } catch (TimeoutException e) {
-            close();
-            throw new IOException("no response within " + timeout.toSeconds() + " s", e);
+            throw new IOException(
+                    cause instanceof TimeoutException
+                            ? "no response within " + timeout.toSeconds() + " s"
+                            : Objects.requireNonNullElse(cause.getMessage(), cause.toString()),
+                    e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             close();
             throw new IOException("this node is shutting down", e);
+        }
+    }
+
+    /** Most responses come so soon that they need no timer. */
+    private <T> T get(CompletableFuture<T> response, Duration timeout) throws ExecutionException, InterruptedException {
+        try {
+            return response.get(ServerTimeout.STEP.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (TimeoutException e) {
+            ServerTimeout.limit(response, timeout.minus(ServerTimeout.STEP), connection.loop());
+            return response.get();
         }
     }
 

@@ -12,10 +12,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -129,6 +131,11 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     abstract void sendQuit(ChannelHandlerContext connected);
 
     abstract void received(ChannelHandlerContext connected, ByteBuf message) throws ServerError, IOException;
+
+    /** The event loop of a connection that has logged in. */
+    ScheduledExecutorService loop() {
+        return Objects.requireNonNull(context).executor();
+    }
 
     boolean isOpen() {
         ChannelHandlerContext connected = context;

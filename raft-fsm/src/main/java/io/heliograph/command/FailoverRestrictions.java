@@ -99,9 +99,11 @@ public record FailoverRestrictions(
 
     /** As {@link #pausedUntil}, with the caller and the reason; {@link Pause#NONE} for none. */
     public Pause pauseOf(@Nullable HostPort server) {
-        return pauses.stream()
-                .filter(each -> Objects.equals(each.server(), server))
-                .findFirst()
-                .orElse(Pause.NONE);
+        for (Pause each : pauses) {
+            if (Objects.equals(each.server(), server)) {
+                return each;
+            }
+        }
+        return Pause.NONE;
     }
 }

@@ -25,6 +25,8 @@ public record Monitoring(
     /** Largest number of servers of one cluster. */
     public static final int MAX_SERVERS = 50;
 
+    static final Comparator<HostPort> ORDER = Comparator.comparing(HostPort::toString);
+
     /** Type of database. */
     public enum Kind {
         MYSQL,
@@ -58,10 +60,7 @@ public record Monitoring(
     static List<HostPort> sorted(List<HostPort> servers) {
         return servers.size() < 2
                 ? List.copyOf(servers)
-                : servers.stream()
-                        .distinct()
-                        .sorted(Comparator.comparing(HostPort::toString))
-                        .toList();
+                : servers.stream().distinct().sorted(ORDER).toList();
     }
 
     public Monitoring withKnown(List<HostPort> nextLastReplicas, List<KnownServer> nextKnown) {

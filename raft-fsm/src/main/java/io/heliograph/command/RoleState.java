@@ -6,6 +6,7 @@ import io.heliograph.command.ServerState.Replacement;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -73,7 +74,8 @@ public record RoleState(long version, Protection protection, MasterState master,
                 matching.add(server);
             }
         });
-        return Monitoring.sorted(matching);
+        matching.sort(Monitoring.ORDER);
+        return matching.isEmpty() ? List.of() : Collections.unmodifiableList(matching);
     }
 
     /** The semi-sync set; sorted. */
@@ -95,9 +97,7 @@ public record RoleState(long version, Protection protection, MasterState master,
 
     /** The servers on which a rebuild is running; sorted. */
     public List<HostPort> rebuilding() {
-        return Monitoring.sorted(servers.keySet().stream()
-                .filter(server -> runningRebuild(server).isPresent())
-                .toList());
+        return all(its -> its.rebuild() != null && its.rebuild().isRunning());
     }
 
     /**
@@ -156,7 +156,8 @@ public record RoleState(long version, Protection protection, MasterState master,
     }
 
     public RoleState withMasterState(UnaryOperator<MasterState> change) {
-        return new RoleState(version, protection, change.apply(master), servers);
+        MasterState next = change.apply(master);
+        return next.equals(master) ? this : new RoleState(version, protection, next, servers);
     }
 
     private RoleState withEach(Collection<HostPort> some, UnaryOperator<ServerState> change) {

@@ -4,6 +4,7 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.net.HostPort;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -47,6 +48,9 @@ public final class ClusterRegistry {
 
     /** The sum of the hashes of all clusters. Guarded by the lock of the state machine. */
     private long hash;
+
+    /** Each cluster's part of the {@link #hash}, by alias. */
+    private final Map<String, Long> hashes = new HashMap<>();
 
     public Optional<RegisteredCluster> get(String alias) {
         return Optional.ofNullable(lookup.get(alias));
@@ -194,12 +198,9 @@ public final class ClusterRegistry {
         addressesOf(before).stream()
                 .filter(address -> !current.contains(address))
                 .forEach(addresses::remove);
-        if (before != null) {
-            hash -= Snapshot.hash(before);
-        }
-        if (after != null) {
-            hash += Snapshot.hash(after);
-        }
+        hash -= hashes.getOrDefault(alias, 0L);
+        hashes.compute(alias, (unused, old) -> after == null ? null : Snapshot.hash(after));
+        hash += hashes.getOrDefault(alias, 0L);
         updateServerIndex(alias, serversOf(before), serversOf(after));
     }
 

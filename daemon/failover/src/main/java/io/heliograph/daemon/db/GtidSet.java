@@ -89,6 +89,11 @@ public final class GtidSet {
         if (isEmpty() || other.isEmpty()) {
             return isEmpty() ? other : this;
         }
+        if (covers(origins(), other.origins())) {
+            return new GtidSet(origins(), null);
+        } else if (covers(other.origins(), origins())) {
+            return new GtidSet(other.origins(), null);
+        }
         Map<String, List<long[]>> both = new HashMap<>(origins());
         other.origins().forEach((origin, intervals) -> both.merge(origin, intervals, GtidSet::joined));
         return new GtidSet(both, null);
@@ -112,6 +117,16 @@ public final class GtidSet {
                 && outer.get(0)[0] <= inner.get(0)[0]
                 && inner.get(0)[0] <= inner.get(0)[1]
                 && inner.get(0)[1] <= outer.get(0)[1];
+    }
+
+    /** The same shortcut for all origins. */
+    private static boolean covers(Map<String, List<long[]>> outer, Map<String, List<long[]>> inner) {
+        for (Map.Entry<String, List<long[]>> each : inner.entrySet()) {
+            if (!covers(outer.getOrDefault(each.getKey(), List.of()), each.getValue())) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** The transactions that are in both sets. */
@@ -360,7 +375,7 @@ public final class GtidSet {
 
     /** The transactions that are in this set but not in the other one, like MySQL's {@code GTID_SUBTRACT}. */
     public GtidSet subtract(GtidSet other) {
-        if (isEmpty()) {
+        if (isEmpty() || covers(other.all.origins(), origins())) {
             return NONE;
         }
         Map<String, List<long[]>> rest = new HashMap<>();

@@ -127,7 +127,7 @@ public record ServerStatus(
     private static final Map<String, List<String>> REPLICA_VARIABLES =
             semiSyncVariables("replica", "slave", "enabled", "status");
 
-    private static final Pattern TRAILING_NUMBER = Pattern.compile("\\d{1,18}$");
+    private static final int MAX_DIGITS = 18;
     private static final Pattern SECONDS = Pattern.compile("\\d{1,9}(\\.\\d+)?");
 
     /** MySQL manual, "Replication I/O (Receiver) Thread States". */
@@ -359,8 +359,20 @@ public record ServerStatus(
 
     /** The number at the end of a setting; 0 if there is none. */
     long trailingNumber(String setting) {
-        Matcher number = TRAILING_NUMBER.matcher(settings.getOrDefault(setting, ""));
-        return number.find() ? Long.parseLong(number.group()) : 0;
+        String text = settings.getOrDefault(setting, "");
+        int start = startOfNumber(text);
+        return start == text.length() ? 0 : Long.parseLong(text, start, text.length(), 10);
+    }
+
+    /** Where the digits at the end begin, of which at most as many count as fit into a long. */
+    private static int startOfNumber(String text) {
+        int start = text.length();
+        while (start > Math.max(0, text.length() - MAX_DIGITS)
+                && text.charAt(start - 1) >= '0'
+                && text.charAt(start - 1) <= '9') {
+            start--;
+        }
+        return start;
     }
 
     /** The part of {@link #position} that originated on this server. */
@@ -593,7 +605,7 @@ public record ServerStatus(
 
     private long semiSyncCount(String name) {
         String count = settings.getOrDefault(semiSyncVariable(true, name), "");
-        return TRAILING_NUMBER.matcher(count).matches() ? Long.parseLong(count) : -1;
+        return !count.isEmpty() && startOfNumber(count) == 0 ? Long.parseLong(count) : -1;
     }
 
     /**

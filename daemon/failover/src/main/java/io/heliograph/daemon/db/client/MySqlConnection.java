@@ -88,6 +88,9 @@ final class MySqlConnection extends SqlConnection {
     /** The last quoted word of these errors is the client. One with a wildcard must not end up in an account. */
     private static final Pattern CLIENT = Pattern.compile("'([A-Za-z0-9.:-]{1,255})'[^']*+$");
 
+    /** Every probe sends these four kilobytes. */
+    private static final byte[] ENCODED_STATUS_QUERY = utf8(StatusQueries.MYSQL_STATUS);
+
     private enum Step {
         GREETING,
         LOGIN,
@@ -185,7 +188,7 @@ final class MySqlConnection extends SqlConnection {
                     endQuery(null);
                     return;
                 }
-                Map<String, String> row = new HashMap<>();
+                Map<String, String> row = new HashMap<>(2 * columns.size());
                 for (String column : columns) {
                     if (message.getUnsignedByte(message.readerIndex()) == NULL_VALUE) {
                         message.skipBytes(1);
@@ -376,7 +379,7 @@ final class MySqlConnection extends SqlConnection {
     @Override
     void sendQuery(ChannelHandlerContext connected, String sql) {
         step = step == Step.IDLE ? Step.COLUMN_COUNT : step;
-        byte[] text = utf8(sql);
+        byte[] text = sql.equals(StatusQueries.MYSQL_STATUS) ? ENCODED_STATUS_QUERY : utf8(sql);
         ByteBuf packet = connected.alloc().buffer(text.length + 5);
         connected.write(packet.writeMediumLE(text.length + 1)
                 .writeByte(0)

@@ -34,7 +34,7 @@ final class StatusQueries {
      * MariaDB executes the first conditional comment, and MySQL the second. {@code run} is the start time, which
      * reveals restarts.
      */
-    private static final String MYSQL_STATUS =
+    static final String MYSQL_STATUS =
             """
             select @@global.read_only as read_only, @@global.server_id as id, @@version as version, current_user() as account,
                 @@global.max_connections as max_connections

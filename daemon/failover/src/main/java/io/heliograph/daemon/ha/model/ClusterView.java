@@ -66,9 +66,10 @@ public record ClusterView(
      */
     public static ClusterView of(Basis basis, Collection<HostPort> monitored, Map<HostPort, ProbeResult> results) {
         ClusterView view = new ClusterView(basis, new LinkedHashMap<>(), Set.of(), new HashMap<>(), Map.of());
-        Stream.concat(monitored.stream(), results.keySet().stream()).forEach(server -> {
-            ProbeResult result = results.getOrDefault(server, ProbeResult.NOT_PROBED);
+        monitored.forEach(server -> view.servers.put(server, ProbeResult.NOT_PROBED));
+        results.forEach((server, result) -> {
             if (result.isSecondAddress()) {
+                view.servers.remove(server);
                 view.secondAddresses.put(server, Objects.requireNonNull(result.source()));
             } else {
                 view.servers.put(server, result);

@@ -22,4 +22,9 @@ public record Moment(long nanos) implements Comparable<Moment> {
     public int compareTo(Moment other) {
         return Long.signum(nanos - other.nanos);
     }
+
+    /** As {@link #since}, in whole milliseconds and without an allocation. */
+    public long millisSince(Moment earlier) {
+        return (nanos - earlier.nanos) / 1_000_000;
+    }
 }

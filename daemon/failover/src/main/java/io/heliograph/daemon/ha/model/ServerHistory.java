@@ -393,7 +393,7 @@ public record ServerHistory(
         }
 
         private static long age(@Nullable Moment event, Moment now) {
-            return event == null ? NEVER : now.since(event).toMillis();
+            return event == null ? NEVER : now.millisSince(event);
         }
     }
 }

@@ -6,12 +6,10 @@ import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Monitoring;
-import io.heliograph.command.Remedy;
 import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.auth.Tokens;
 import io.heliograph.daemon.condition.ActiveCondition;
-import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.config.Reload;
@@ -23,7 +21,6 @@ import io.heliograph.daemon.delivery.DeliveryCheck;
 import io.heliograph.daemon.delivery.NewerMasters;
 import io.heliograph.daemon.delivery.StoreEpochs;
 import io.heliograph.daemon.delivery.StoreRecorder;
-import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
@@ -415,11 +412,7 @@ public final class Daemon implements AutoCloseable {
         return Stream.of(
                         newer.warnings().stream(),
                         check.warnings().stream(),
-                        Stream.of(ActiveCondition.of(
-                                        Condition.PROBES_LATE,
-                                        ConditionText.PROBES_LATE,
-                                        Remedy.of("Give the node more CPU, or raise topology.interval.")))
-                                .filter(warning -> controller.isOverloaded()),
+                        controller.overload().stream(),
                         notifier.warnings().stream(),
                         writes.addressWarning().stream())
                 .flatMap(each -> each)

@@ -37,14 +37,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class AdminLoop {
 
-    /** A round waits this long for its reads, and again for its operations. Slower servers miss the next rounds. */
+    /**
+     * A round waits this long for its reads, and again for its operations. Slower servers miss the next rounds. While
+     * this node is delayed, the round waits longer.
+     */
     private static final Duration ROUND_TIMEOUT = Duration.ofSeconds(1);
 
+    private static final int MAX_EXTENSIONS = 4;
     private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
 
     private final String alias;
     private final Context context;
     private final Supplier<Set<HostPort>> secondAddresses;
+    private final Supplier<Priority> priority;
     private final Consumer<Sample<Map<HostPort, Outcome<ServerStatus>>>> decide;
     /** The call in flight on each server. There is at most one. */
     private final Map<HostPort, Call<?>> busy = new HashMap<>();
@@ -69,7 +74,11 @@ final class AdminLoop {
         private @Nullable Moment deadline;
         private final Runnable then;
         private int pending;
+        private int extensions;
         private boolean isForOperations;
+
+        /** Whether it lies between two rounds. Without a deadline, the next round is in the {@link WorkQueue}. */
+        private boolean isPause;
 
         Wait(@Nullable Duration limit, Runnable then) {
             this.deadline = limit == null ? null : context.moment().plus(limit);
@@ -82,6 +91,13 @@ final class AdminLoop {
             return wait == this;
         }
 
+        /** An operation can hang for half a minute, in which the other servers may need a round. */
+        boolean mayBeExtended() {
+            return pending > 0
+                    && context.wasDelayedWithin(ROUND_TIMEOUT)
+                    && (!isForOperations || extensions < MAX_EXTENSIONS);
+        }
+
         void completeOne() {
             if (--pending == 0 && isCurrent()) {
                 then.run();
@@ -90,26 +106,24 @@ final class AdminLoop {
     }
 
     /** @param secondAddresses are not read: two connections to one server would take its lock from each other
+     * @param priority of the next round, after a pause
      * @param decide gets the reads that have completed in each round, and must call {@link #act} or {@link #stop}
      */
     AdminLoop(
             String alias,
             Context context,
             Supplier<Set<HostPort>> secondAddresses,
+            Supplier<Priority> priority,
             Consumer<Sample<Map<HostPort, Outcome<ServerStatus>>>> decide) {
         this.alias = alias;
         this.context = context;
         this.secondAddresses = secondAddresses;
+        this.priority = priority;
         this.decide = decide;
     }
 
     boolean isRunning() {
         return wait != null;
-    }
-
-    /** Whether it waits for a read, an operation, a barrier or a commit, rather than for its next round. */
-    boolean isWorking() {
-        return wait != null && (wait.deadline == null || wait.pending > 0);
     }
 
     /**
@@ -135,17 +149,30 @@ final class AdminLoop {
         return wait == null ? null : wait.deadline;
     }
 
-    /** Continues if the deadline has come. */
+    /** Continues if the deadline has come, and updates the priority of a round that waits for its turn. */
     void tick() {
         Wait current = wait;
-        if (current != null && current.deadline != null && !current.deadline.isAfter(context.moment())) {
+        if (current == null || !context.hasCome(current.deadline)) {
+            return;
+        }
+        if (current.isPause) {
+            current.deadline = null;
+            context.work().submit(this, priority.get(), alias, () -> {
+                if (current.isCurrent()) {
+                    current.then.run();
+                }
+            });
+        } else if (current.deadline != null && current.mayBeExtended()) {
+            current.extensions++;
+            current.deadline = context.moment().plus(ROUND_TIMEOUT);
+        } else if (current.deadline != null) {
             current.then.run();
         }
     }
 
     /** Ends a pause between two rounds early. */
     void hurry() {
-        if (wait != null && wait.deadline != null && wait.pending == 0) {
+        if (wait != null && wait.isPause) {
             beginRound();
         }
     }
@@ -224,15 +251,20 @@ final class AdminLoop {
                 } else {
                     responsive.add(server);
                 }
-                if (awaited.remove(server)) {
+                boolean isAwaited = awaited.remove(server);
+                if (isAwaited
+                        && reads.isCurrent()
+                        && reads.extensions > 0
+                        && result.value().state() == Outcome.State.UNREACHABLE) {
+                    beginRound(); // the other reads have aged while this one timed out
+                } else if (isAwaited) {
                     reads.completeOne();
                 }
             });
         }
         if (reads.pending == 0) {
             // no server is known to respond: take what arrives in a short time
-            Wait anyResponse = new Wait(RETRY_INTERVAL, reads.then);
-            anyResponse.pending = 1;
+            new Wait(RETRY_INTERVAL, reads.then);
         }
     }
 
@@ -332,7 +364,7 @@ final class AdminLoop {
         if (pause.isZero()) {
             beginRound();
         } else {
-            new Wait(pause, this::beginRound);
+            new Wait(pause, this::beginRound).isPause = true;
         }
     }
 }

@@ -16,7 +16,6 @@ import io.heliograph.daemon.ha.model.SaveResult;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,7 +68,7 @@ public sealed interface Call<R> {
     /**
      * Collects the reports of the voters that respond in time, this node included. Their ages are as of the completion.
      */
-    record AskPeers(Set<String> aliases) implements Call<List<Report>> {}
+    record AskPeers(Query.OwnReport query, Duration timeout) implements Call<List<Report>> {}
 
     /**
      * Sends {@link Query.Fence} to all responsive nodes, this one included. Returns one step that is pending; empty if

@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,9 +56,6 @@ final class ClusterController {
 
         /** The longest time between two probes of a cluster's master, unless this node is overloaded. */
         Duration masterInterval(String alias);
-
-        /** Whether this cluster and hundreds of others have just changed. */
-        boolean isInMassOutage(String alias);
 
         /** See {@link News#observe}; empty for a cluster that this node does not probe. */
         Optional<News.Version> news(RegisteredCluster cluster);
@@ -93,6 +91,9 @@ final class ClusterController {
     private @Nullable Guard guard;
     private boolean isCommitting;
 
+    /** Whether the loop has already waited behind the failovers. If so, it does not yield to them again. */
+    private boolean hasStartedAsRoutine;
+
     /** When locked reads last showed that this cluster {@link #canWait} for the failovers of others; null for never. */
     private @Nullable Moment yieldedAt;
 
@@ -104,7 +105,7 @@ final class ClusterController {
         this.hookSlot = new HookSlot(alias, context);
         this.observer = new ClusterObserver(alias, context, probes, settings);
         this.forecasts = new Forecasts(alias, context, probes, observer);
-        this.loop = new AdminLoop(alias, context, this::secondAddresses, this::decide);
+        this.loop = new AdminLoop(alias, context, this::secondAddresses, this::priority, this::decide);
         this.reconciler = new Reconciler(alias, context, loop, settings.hooks(), observer::expireReplicaEvents);
         this.localFence = new LocalFence(alias, context, probes, loop::isRunning);
     }
@@ -130,28 +131,36 @@ final class ClusterController {
                         .silence()
                         .observeMaster(cluster, result, () -> Replicas.view(cluster, probes.report(alias)));
             }
-            boolean mayInspect = !probes.isInMassOutage(alias);
-            if (mayInspect) {
-                inspections.inspectServer(cluster, server, result.value());
-            }
+            context.work()
+                    .submit(
+                            List.of(inspections, server),
+                            Priority.ROUTINE,
+                            alias,
+                            () -> inspect(server, result.value()));
             reconciler.drainFormerMasters(cluster, former -> probes.report(alias)
                     .getOrDefault(former, ProbeResult.NOT_PROBED)
                     .isReachable());
             if (cluster.needsReconciling()) {
-                boolean isMaster = server.equals(cluster.master().address());
-
-                if (mayInspect && isMaster && result.value().state() == Outcome.State.OK) {
-                    inspections.inspectMaster(
-                            cluster, detector.lastWritable(), () -> observer.likelyCandidate(cluster));
-                }
-                result.value().result().ifPresent(status -> {
-                    if (mayInspect) {
-                        inspections.inspectReplica(cluster, server, status, reconciler.memory());
-                    }
-                });
                 advance();
             }
         });
+    }
+
+    private void inspect(HostPort server, Outcome<ServerStatus> probe) {
+        RegisteredCluster cluster = observer.cluster().orElse(null);
+        if (cluster == null || !cluster.servers().contains(server)) {
+            return;
+        }
+        Inspections inspections = observer.inspections(cluster);
+        inspections.inspectServer(cluster, server, probe);
+        ServerStatus status = probe.value();
+        if (status != null && cluster.needsReconciling()) {
+            if (server.equals(cluster.master().address())) {
+                inspections.inspectMaster(
+                        cluster, observer.detector(cluster).lastWritable(), () -> observer.likelyCandidate(cluster));
+            }
+            inspections.inspectReplica(cluster, server, status, reconciler.memory());
+        }
     }
 
     private static boolean canCommit(ServerStatus master) {
@@ -182,9 +191,7 @@ final class ClusterController {
         observer.cluster()
                 .filter(each -> !each.roles().isProtected())
                 .ifPresent(each -> observer.detector(each).localEvidence().forgetLostSemiSync());
-        RegisteredCluster cluster = observer.cluster()
-                .filter(each -> context.isLeader() && each.needsReconciling())
-                .orElse(null);
+        RegisteredCluster cluster = ledCluster().orElse(null);
         Guard before = guard;
         guard = cluster == null ? null : Guard.of(context.leaderTerm(), cluster);
         if (cluster == null || (before != null && before.term() != context.leaderTerm())) {
@@ -199,50 +206,108 @@ final class ClusterController {
             loop.hurry();
         }
         loop.tick();
-        if (!observer.detector(cluster).isMasterDead() || cluster.isReparenting() || isReplacedMasterBack(cluster)) {
+        if (!mayQueueFailover(cluster)) {
             context.failovers().leave(alias);
         }
         if ((cluster.isDemoting() && loop.isRunning()) || context.failovers().isWaiting(alias)) {
             return;
         }
         endLostProtection(cluster);
-        if (!loop.isRunning() && checkIdle(cluster)) {
+        if (!startOrQueueFailover(cluster)) {
+            submitReview(priority());
+        }
+    }
+
+    private void submitReview(Priority submitted) {
+        context.work().submit(this, submitted, alias, () -> {
+            if (submitted != Priority.RECONCILING && priority() == Priority.RECONCILING) {
+                submitReview(Priority.RECONCILING); // the outage has ended meanwhile
+            } else {
+                ledCluster().ifPresent(this::review);
+            }
+        });
+    }
+
+    /** Empty unless this node leads, and manages the cluster's servers. */
+    private Optional<RegisteredCluster> ledCluster() {
+        return observer.cluster().filter(each -> context.isLeader() && each.needsReconciling());
+    }
+
+    /** Returns whether it has started or queued the failover of a dead master. */
+    private boolean startOrQueueFailover(RegisteredCluster cluster) {
+        if (loop.isRunning() || !mayQueueFailover(cluster)) {
+            return false;
+        }
+        ClusterView view = observer.view(cluster);
+        if (view.isReachable(cluster.master().address())
+                || dueFailover(cluster, view).isEmpty()) {
+            return false;
+        }
+        if (context.failovers().size() == 0 && !context.work().isFull() && observer.refreshEvidence()) {
+            start(view);
+        } else {
+            context.failovers().join(alias);
+        }
+        return true;
+    }
+
+    private boolean mayQueueFailover(RegisteredCluster cluster) {
+        return observer.detector(cluster).isMasterDead() && !cluster.isReparenting() && !isReplacedMasterBack(cluster);
+    }
+
+    /** Call repeatedly while the cluster is among the {@link FailoverQueue#next}. */
+    void prepareFailover() {
+        BooleanSupplier mayStart =
+                () -> context.failovers().isWaiting(alias) && !loop.isRunning() && observer.refreshEvidence();
+        if (mayStart.getAsBoolean()) {
+            context.work().submit(this, Priority.DUE, alias, () -> ledCluster()
+                    .filter(cluster -> mayStart.getAsBoolean())
+                    .ifPresent(cluster -> start(observer.view(cluster))));
+        }
+    }
+
+    /** Starts the loop if the probes show work for it, other than the failover of a dead master. */
+    private void review(RegisteredCluster cluster) {
+        if (context.failovers().isWaiting(alias) || (!loop.isRunning() && checkIdle(cluster))) {
             return;
         }
         ClusterView view = observer.view(cluster);
         recordLoss(cluster, view, view);
+        boolean bypassesQueue = view.isReachable(cluster.master().address()) || !mayQueueFailover(cluster);
         if (loop.isRunning()) {
             if (dueFailover(cluster, view).isPresent()) {
                 loop.hurry();
             }
-        } else if (requestStart(cluster, view)) {
-            loop.start(view.servers().keySet().stream()
-                    .filter(server ->
-                            view.isReachable(server) || view.get(server).state() == ProbeResult.State.NOT_PROBED)
-                    .toList());
+        } else if (cluster.isReparenting()
+                || (bypassesQueue && dueFailover(cluster, view).isPresent())
+                || reconciler.isDue(cluster, view)) {
+            start(view);
         }
     }
 
-    /**
-     * Whether the loop is needed, and may start now. A failover that is due, but may not, joins the
-     * {@link FailoverQueue}.
-     */
-    private boolean requestStart(RegisteredCluster cluster, ClusterView view) {
-        ProbeResult master = view.get(cluster.master().address());
-        boolean hasYieldedSinceProbe = yieldedAt != null
-                && master.ageMillis() >= context.moment().since(yieldedAt).toMillis()
-                && !cluster.isChangingMaster()
-                && !isReplacedMasterBack(cluster);
-        if (!context.failovers().hasRoom() && (hasYieldedSinceProbe || canWait(cluster, view))) {
-            return false; // the next probe asks again
-        } else if (cluster.isReparenting()) {
-            return true;
-        } else if (dueFailover(cluster, view).isEmpty()) {
-            return reconciler.isDue(cluster, view);
+    private void start(ClusterView view) {
+        hasStartedAsRoutine = priority() == Priority.RECONCILING;
+        loop.start(view.servers().keySet().stream()
+                .filter(server -> view.isReachable(server) || view.get(server).state() == ProbeResult.State.NOT_PROBED)
+                .toList());
+    }
+
+    /** The priority of the next round on this cluster's servers. */
+    private Priority priority() {
+        RegisteredCluster cluster = observer.cluster().orElse(null);
+        if (cluster == null || isReplacedMasterBack(cluster)) {
+            return Priority.RUNNING;
         }
-        return master.isReachable()
-                || isReplacedMasterBack(cluster)
-                || context.failovers().request(alias, this::refreshEvidence);
+        Reparent reparent = cluster.reparentOrNull();
+        if (reparent != null
+                && (cluster.isChangingMaster() || (cluster.isReparenting() && reparent.awaitsFirstCommit()))) {
+            return reparent.progress().waitingFor() == null ? Priority.RUNNING : Priority.DUE;
+        }
+        ClusterView view = Replicas.view(cluster, probes.report(alias));
+        boolean hasYieldedSinceProbe = yieldedAt != null
+                && view.get(cluster.master().address()).ageMillis()
+                        >= context.moment().since(yieldedAt).toMillis();
+        return hasYieldedSinceProbe || canWait(cluster, view) ? Priority.RECONCILING : Priority.DUE;
     }
 
     /**
@@ -280,15 +345,6 @@ final class ClusterController {
         });
     }
 
-    /** Whether a switchover or failover of this cluster has a call in flight. */
-    boolean isWorking() {
-        return loop.isWorking()
-                && observer.cluster()
-                        .filter(cluster -> cluster.isReparenting()
-                                || observer.detector(cluster).isMasterDead())
-                        .isPresent();
-    }
-
     /** Null while it waits for nothing but probes and calls. Can change in any step. */
     @Nullable
     Moment wakeAt() {
@@ -310,11 +366,6 @@ final class ClusterController {
         hookSlot.killIfObsolete();
         reconciler.cancelObsoleteJobs();
         execution = null;
-    }
-
-    /** See {@link FailureDetector#refreshEvidence}. */
-    boolean refreshEvidence() {
-        return observer.refreshEvidence();
     }
 
     // ---- outputs
@@ -357,6 +408,7 @@ final class ClusterController {
             close();
             return;
         }
+        context.failovers().leave(alias);
         ServerNames names = probes.names(cluster, Outcome.successes(reads.value()));
         ClusterView probed = observer.view(cluster);
         ClusterView view = Replicas.view(
@@ -373,7 +425,7 @@ final class ClusterController {
             return;
         }
 
-        if (context.failovers().isAnyWaiting() && canWait(cluster, view)) {
+        if (context.waitingFailovers() > 0 && !hasStartedAsRoutine && canWait(cluster, view)) {
             yieldedAt = context.moment();
             close();
             return;
@@ -418,7 +470,7 @@ final class ClusterController {
             reconciler.round(cluster, actions);
         } else if (dueFailover(cluster, probed).isPresent()) {
             loop.sleep(RETRY_INTERVAL);
-        } else if (reconciler.isDue(cluster, probed)) {
+        } else if (!context.wasDelayedWithin(RECHECK_INTERVAL) && reconciler.isDue(cluster, probed)) {
             // the periodic probes are behind, or a server has not responded to the admin login
             loop.sleep(RECHECK_INTERVAL);
         } else {

@@ -31,6 +31,12 @@ import org.slf4j.event.Level;
 final class Context {
 
     private static final Duration MAJORITY_GRACE = Duration.ofSeconds(1);
+    /** An event that is handled this much too late shows a stall of this node. */
+    private static final Duration STALL = Duration.ofMillis(200);
+
+    /** The leader repeats its count of waiting failovers in each monitoring round. */
+    private static final Duration BACKLOG_TTL = Duration.ofSeconds(5);
+
     private static final Duration FAILURE_LOG_INTERVAL = Duration.ofMinutes(1);
 
     /** A call that has not completed, and the cluster for which it was started. */
@@ -38,7 +44,8 @@ final class Context {
 
     private final Supplier<ReplicatedState> state;
     private final FailoverLimit limit;
-    private final FailoverQueue failovers = new FailoverQueue();
+    private final WorkQueue work = new WorkQueue();
+    private final FailoverQueue failovers = new FailoverQueue(work);
     private final Map<Long, Pending> calls = new HashMap<>();
     /** When each recent exception was logged, by cluster and place. */
     private final Map<String, Moment> failures = new HashMap<>();
@@ -53,6 +60,9 @@ final class Context {
     private int voters = 1;
     private final Streak withoutMajority = new Streak();
     private @Nullable NodeContact contact;
+    private @Nullable Moment delayedAt;
+    private int backlog;
+    private Moment backlogAt = new Moment(0);
 
     Context(Supplier<ReplicatedState> state, FailoverLimit limit) {
         this.limit = limit;
@@ -153,6 +163,33 @@ final class Context {
         return failovers;
     }
 
+    WorkQueue work() {
+        return work;
+    }
+
+    /** Records how many failovers wait on the leader, which can be another node. */
+    void setBacklog(int waitingFailovers) {
+        backlog = waitingFailovers;
+        backlogAt = moment();
+    }
+
+    /** How many failovers wait for an overloaded leader. */
+    int waitingFailovers() {
+        return Math.max(failovers.size(), isWithin(BACKLOG_TTL, backlogAt) ? backlog : 0);
+    }
+
+    /** @param due when this step should have run; null if that is unknown */
+    void noteIfDelayed(@Nullable Moment due) {
+        if (work.isFull() || (due != null && !isWithin(STALL, due))) {
+            delayedAt = moment();
+        }
+    }
+
+    /** Whether this node has stalled, or has had more work than it can run, within this time. */
+    boolean wasDelayedWithin(Duration time) {
+        return delayedAt != null && isWithin(time, delayedAt);
+    }
+
     void emit(Effect effect) {
         effects.add(effect);
     }
@@ -161,11 +198,13 @@ final class Context {
         emit(new Effect.Log(level, message));
     }
 
-    /** Starts a call. The continuation runs in the step that completes it. */
+    /** Starts a call, and returns its id. The continuation runs in the step that completes it. */
     @SuppressWarnings("unchecked") // the environment completes a Call<R> with an R
-    <R> void call(Call<R> call, Consumer<Sample<R>> continuation) {
+    <R> long call(Call<R> call, Consumer<Sample<R>> continuation) {
         calls.put(++lastId, new Pending(alias, result -> continuation.accept((Sample<R>) result)));
+        work.onStarted(lastId, call, moment());
         emit(new Effect.Start(lastId, call));
+        return lastId;
     }
 
     /**
@@ -198,6 +237,7 @@ final class Context {
     }
 
     void complete(Event.Completed completed) {
+        work.release(completed.id());
         Objects.requireNonNull(calls.remove(completed.id())).continuation().accept(completed.result());
     }
 }

@@ -165,6 +165,7 @@ public final class Controller {
     }
 
     private void handle(Event event) {
+        context.noteIfDelayed(wakeAt);
         hasStateChanged |= event instanceof Event.Applied;
         if (event instanceof Event.LeadershipChanged change) {
             onLeadershipChanged(change);
@@ -194,8 +195,7 @@ public final class Controller {
         if (nextDeadline != null && context.hasCome(nextDeadline)) {
             runDeadlines();
         }
-        context.failovers()
-                .admit(context.moment(), this::refreshEvidence, alias -> control(alias, ClusterController::advance));
+        context.work().run(context.waitingFailovers() > 0, this::runTask);
         Moment next = earlier(monitor.advance(), clusters.isEmpty() ? null : tickAt);
         next = earlier(earlier(next, nextDeadline), hasStateChanged ? scanAt : null);
         if (next != null && !next.equals(wakeAt)) {
@@ -204,9 +204,9 @@ public final class Controller {
         }
     }
 
-    private boolean refreshEvidence(String alias) {
-        Entry entry = clusters.get(alias);
-        return entry == null || entry.controller == null || entry.controller.refreshEvidence();
+    private void runTask(WorkQueue.Task task) {
+        context.runFor(task.alias(), task.action());
+        control(task.alias(), controller -> {}); // its deadline may have changed
     }
 
     private void runDeadlines() {
@@ -226,12 +226,14 @@ public final class Controller {
     }
 
     private void tick() {
+        context.work().tick(context.moment());
+        context.failovers().next().forEach(alias -> control(alias, ClusterController::prepareFailover));
         probes.tick();
         long millis = context.now().millis();
-        statusBudget = STATUSES_PER_TICK;
+        statusBudget = context.waitingFailovers() > 0 ? 1 : STATUSES_PER_TICK;
         Stream.concat(rediagnosed.stream(), outdated.stream())
                 .distinct()
-                .limit(STATUSES_PER_TICK)
+                .limit(statusBudget)
                 .toList()
                 .forEach(this::show);
         for (Entry entry : clusters.values()) {
@@ -330,7 +332,11 @@ public final class Controller {
     }
 
     private void closeController(Entry entry) {
+        if (entry.controller == null) {
+            return;
+        }
         control(entry.cluster.alias(), ClusterController::close);
+        context.work().cancel(entry.cluster.alias());
         entry.controller = null;
         deadlines.remove(entry.cluster.alias());
     }
@@ -342,7 +348,6 @@ public final class Controller {
         if (controller != null) {
             context.runFor(alias, () -> action.accept(controller));
             nextDeadline = earlier(nextDeadline, deadlines.compute(alias, (unused, before) -> controller.wakeAt()));
-            context.failovers().setWorking(alias, controller.isWorking());
         }
     }
 
@@ -354,6 +359,7 @@ public final class Controller {
     }
 
     private void onCompleted(Event.Completed completed) {
+        context.noteIfDelayed(completed.result().received());
         String alias = context.clusterOf(completed);
         catchUp(alias);
         context.runFor(alias, () -> context.complete(completed));
@@ -364,7 +370,9 @@ public final class Controller {
     private void onProbe(String alias, HostPort server, Sample<Outcome<ServerStatus>> result) {
         catchUp(alias);
         control(alias, controller -> controller.onProbe(server, result));
-        refreshSoon(alias);
+        if (context.waitingFailovers() == 0) {
+            refreshSoon(alias);
+        }
     }
 
     private boolean isLargeTransactionInTransit(String alias) {
@@ -473,6 +481,10 @@ public final class Controller {
 
     private Object answer(Query<?> query) {
         if (query instanceof Query.OwnReport own) {
+            own.urgent().forEach(probes::prioritize);
+            if (own.waitingFailovers() > 0) {
+                context.setBacklog(own.waitingFailovers());
+            }
             Map<String, MasterEvidence> deadMasters = new HashMap<>();
             for (String alias : new TreeSet<>(own.aliases())) {
                 catchUp(alias);

@@ -26,8 +26,8 @@ public sealed interface Effect {
      */
     record Show(String alias, @Nullable ClusterStatus status) implements Effect {}
 
-    /** This node has fallen behind with its probes, or has recovered. */
-    record ShowOverload(boolean isOverloaded) implements Effect {}
+    /** This node has fallen behind with its work, has recovered, or has a new count of waiting failovers. */
+    record ShowOverload(boolean isOverloaded, int waitingFailovers) implements Effect {}
 
     /** Closes the admin connections of a cluster, and so releases its locks. */
     record Release(String alias) implements Effect {}

@@ -31,8 +31,8 @@ final class Inspections {
     private static final int PROBES_PER_EVENTS_READ = 60;
 
     /**
-     * An older list of disabled events is not trusted; the stall timeout is added. It outlasts the pause of inspections
-     * in a mass outage.
+     * An older list of disabled events is not trusted; the stall timeout is added. It outlasts a mass outage, which
+     * postpones the inspections.
      */
     private static final Duration EVENTS_TTL = Duration.ofMinutes(10);
 

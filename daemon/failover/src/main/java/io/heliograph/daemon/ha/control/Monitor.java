@@ -12,6 +12,7 @@ import io.heliograph.daemon.ha.detect.PromotionDetector.Detection;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Moment;
+import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
@@ -96,13 +97,21 @@ final class Monitor {
     private static final int SMALL_ROUND = 20;
     /** So many routine clusters are added to a round of any size. */
     private static final int MIN_ROUTINE = 4;
-    /** See {@link Priority#CHANGED}. */
+    /** A cluster that has changed, or may need a failover, goes before the routine at most this often. */
     private static final Duration CHANGED_INTERVAL = Duration.ofSeconds(1);
     /**
      * For a failover that is about to leave the queue. Must stay below the time for which {@link FailureDetector}
      * trusts a round.
      */
     private static final Duration QUEUED_INTERVAL = Duration.ofSeconds(3);
+    /** Longer than the default failover delay and stall timeout. A longer delay needs a second examination. */
+    private static final Duration EXAMINATION_TIME = Duration.ofSeconds(4);
+
+    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(1);
+
+    /** For overloaded nodes. The time that a report has taken is added to the ages of its probes. */
+    private static final Duration MAX_REPORT_TIMEOUT = Duration.ofSeconds(4);
+
     /** Conditions that may be wrong until every server has been probed. */
     private static final Set<Condition> NEEDS_ALL_SERVERS =
             EnumSet.of(Condition.REPLICATION_STOPPED, Condition.PROBE_FAILED);
@@ -112,23 +121,6 @@ final class Monitor {
     interface Listener {
         /** See {@link ClusterController#onRound}. */
         void onRound(String alias, Sample<List<Report>> reports, boolean isMasterDead, @Nullable Duration silence);
-    }
-
-    /**
-     * Which clusters a round compares if it cannot compare all that are due: those first whose outage is closest to its
-     * end.
-     */
-    private enum Priority {
-        /** A hook has reported a promotion, and the report expires soon. */
-        REPORTED,
-        /** This round can publish the new master, or precedes the failover. */
-        DECISIVE,
-        /**
-         * Something has changed since the last comparison, or a failover may have become due. At most once in
-         * {@link #CHANGED_INTERVAL}.
-         */
-        CHANGED,
-        ROUTINE
     }
 
     /** What this node remembers of a monitored cluster. */
@@ -152,6 +144,12 @@ final class Monitor {
         private Moment comparedAt = context.moment().plus(WARNING_INTERVAL.negated());
         /** Since when each comparison has lacked a fresh probe of some server; null if the last one had them all. */
         private @Nullable Moment incompleteSince = context.moment();
+
+        /** The rounds that had evidence about this {@link #isSuspect suspect}. */
+        private final Streak examination = new Streak();
+
+        /** When an {@link #examination} last ended without a failover; null for never. */
+        private @Nullable Moment examinedAt;
 
         private Streak masterDead = new Streak();
         /** The start of the last {@link #masterDead}; outlasts the withdrawal of the master. */
@@ -213,6 +211,7 @@ final class Monitor {
             boolean isUrgent = hasProposal()
                     || cluster.isDemoting()
                     || needsFrequentRounds
+                    || (context.isLeader() && isSuspect())
                     || condition == Condition.NO_QUORUM
                     || diagnosis.isCritical();
             if (context.isWithin(STABLE_AFTER, changedAt)) {
@@ -224,19 +223,45 @@ final class Monitor {
             return !context.isWithin(isUrgent ? STABLE_INTERVAL : WARNING_INTERVAL, comparedAt);
         }
 
-        /** @param isNext whether its failover is among the {@link FailoverQueue#next} */
+        /** Whether fresh probes could unblock its failover, or make one due that is not waiting yet. */
+        boolean isSuspect() {
+            if (cluster.isDemoting()) {
+                return Objects.requireNonNull(cluster.reparentOrNull())
+                                .progress()
+                                .waitingFor()
+                        != null;
+            }
+            return cluster.policy().isAutomatic()
+                    && probes.isMasterDown(cluster)
+                    && !context.failovers().isWaiting(cluster.alias());
+        }
+
+        /** Sends a suspect to the back of the line when the rounds have had the time to make its failover due. */
+        void noteExamination(Sample<?> round) {
+            examination.observe(round, isSuspect());
+            if (!examination.holds()) {
+                examinedAt = null;
+            } else if (examination.heldFor(EXAMINATION_TIME)) {
+                examinedAt = context.moment();
+                examination.observe(round, false);
+            }
+        }
+
+        /** @param isNext whether it is among the {@link #urgent} clusters */
         Priority priority(boolean isNext) {
             if (!reported.isEmpty()) {
-                return Priority.REPORTED;
+                return Priority.RUNNING;
             } else if (hasProposal()) {
-                return context.isWithin(AGREEMENT_PERIOD, proposedAt) ? Priority.ROUTINE : Priority.DECISIVE;
+                return context.isWithin(AGREEMENT_PERIOD, proposedAt) ? Priority.ROUTINE : Priority.DUE;
             } else if (context.failovers().isWaiting(cluster.alias())) {
-                return isNext && !context.isWithin(QUEUED_INTERVAL, comparedAt) ? Priority.DECISIVE : Priority.ROUTINE;
+                return isNext && !context.isWithin(QUEUED_INTERVAL, comparedAt) ? Priority.DUE : Priority.ROUTINE;
             }
-            boolean mayFailOver = cluster.isDemoting() || (cluster.policy().isAutomatic() && diagnosis.isCritical());
-            return (mayFailOver || isOutdated) && !context.isWithin(CHANGED_INTERVAL, comparedAt)
-                    ? Priority.CHANGED
-                    : Priority.ROUTINE;
+            boolean mayFailOver = (cluster.isDemoting() && context.isLeader())
+                    || (cluster.policy().isAutomatic() && diagnosis.isCritical() && context.waitingFailovers() == 0);
+            if (context.isWithin(CHANGED_INTERVAL, comparedAt)) {
+                return Priority.ROUTINE;
+            }
+            return isNext ? Priority.DUE : mayFailOver || isOutdated ? Priority.MASTER_CHECK : Priority.ROUTINE;
         }
 
         /** Discards what earlier rounds have counted. */
@@ -271,6 +296,9 @@ final class Monitor {
     /** How many clusters the next round may compare; see {@link #PROMPT_ROUND}. */
     private int roundSize = MAX_COMPARED;
 
+    /** Until when the rounds use the {@link #MAX_REPORT_TIMEOUT}; null if the last one was prompt. */
+    private @Nullable Moment patientUntil;
+
     Monitor(Context context, Duration blankAfter, ProbeScheduler probes, Listener listener) {
         this.context = context;
         this.blankAfter = blankAfter;
@@ -287,6 +315,7 @@ final class Monitor {
         }
         if (!cluster.revision().equals(progress.cluster.revision())) {
             progress.revisedAt = context.moment();
+            progress.examinedAt = null;
             progress.incompleteSince = context.moment();
             progress.isOutdated = false;
             progress.restart();
@@ -315,6 +344,7 @@ final class Monitor {
                 progress.changedAt = context.moment();
             }
             progress.lostAt = null;
+            progress.examinedAt = null;
             progress.restart();
         }
     }
@@ -340,23 +370,63 @@ final class Monitor {
             return roundAt;
         }
         Map<String, RegisteredCluster> requested = new LinkedHashMap<>();
-        for (Progress progress : toCompare()) {
+        List<Progress> suspects = suspects();
+        Set<String> urgent = urgent(suspects);
+        for (Progress progress : toCompare(urgent)) {
             progress.comparedAt = context.moment();
             progress.isOutdated = false;
             requested.put(progress.cluster.alias(), progress.cluster);
         }
         isRoundRunning = true;
-        context.call(new Call.AskPeers(new LinkedHashSet<>(requested.keySet())), round -> onReports(requested, round));
+        long unexamined = suspects.stream()
+                .filter(each -> context.wasDelayedWithin(EXAMINATION_TIME) || probes.isOverloaded())
+                .filter(each -> each.examinedAt == null && !urgent.contains(each.cluster.alias()))
+                .count();
+        Query.OwnReport query = new Query.OwnReport(
+                new LinkedHashSet<>(requested.keySet()),
+                urgent,
+                context.failovers().size() + (int) unexamined);
+        if (context.isLeader()) {
+            context.setBacklog(query.waitingFailovers());
+        }
+        Duration timeout = context.hasCome(patientUntil) ? REPORT_TIMEOUT : MAX_REPORT_TIMEOUT;
+        context.call(new Call.AskPeers(query, timeout), round -> onReports(requested, round));
         return null;
     }
 
+    /** Those first that have not been examined yet; empty on a follower. */
+    private List<Progress> suspects() {
+        return !context.isLeader()
+                ? List.of()
+                : clusters.values().stream()
+                        .filter(Progress::isSuspect)
+                        .sorted(Comparator.comparing(
+                                        (Progress each) -> each.examinedAt,
+                                        Comparator.nullsFirst(Comparator.naturalOrder()))
+                                .thenComparing(each -> !each.cluster.isDemoting()))
+                        .toList();
+    }
+
+    /**
+     * The clusters that all nodes are to probe first: the next failovers, and the first suspects. Overloaded nodes that
+     * probed all clusters in turn would never have fresh probes of the same one.
+     */
+    private Set<String> urgent(List<Progress> suspects) {
+        Set<String> urgent = new LinkedHashSet<>(context.failovers().next());
+        suspects.stream()
+                .limit(Math.max(
+                        SMALL_ROUND - MIN_ROUTINE,
+                        2 * context.work().maxRounds() - context.failovers().size()))
+                .forEach(each -> urgent.add(each.cluster.alias()));
+        return urgent;
+    }
+
     /** By {@link Priority}, and then those first that have waited longest. */
-    private List<Progress> toCompare() {
-        Set<String> next = Set.copyOf(context.failovers().next());
+    private List<Progress> toCompare(Set<String> urgent) {
         Map<Priority, List<Progress>> due = new EnumMap<>(Priority.class);
         clusters.forEach((alias, progress) -> {
-            if (next.contains(alias) || progress.isDue()) {
-                due.computeIfAbsent(progress.priority(next.contains(alias)), unused -> new ArrayList<>())
+            if ((urgent.contains(alias) && context.failovers().isWaiting(alias)) || progress.isDue()) {
+                due.computeIfAbsent(progress.priority(urgent.contains(alias)), unused -> new ArrayList<>())
                         .add(progress);
             }
         });
@@ -365,7 +435,7 @@ final class Monitor {
 
         due.forEach((priority, waiting) -> {
             int room = priority == Priority.ROUTINE
-                    ? Math.max(MIN_ROUTINE, context.failovers().isAnyWaiting() ? 0 : SMALL_ROUND - chosen.size())
+                    ? Math.max(MIN_ROUTINE, context.waitingFailovers() > 0 ? 0 : SMALL_ROUND - chosen.size())
                     : max - MIN_ROUTINE - chosen.size();
             waiting.sort(Comparator.comparing(progress -> progress.comparedAt));
             chosen.addAll(waiting.subList(0, Math.min(room, waiting.size())));
@@ -376,9 +446,14 @@ final class Monitor {
     private void onReports(Map<String, RegisteredCluster> requested, Sample<List<Report>> round) {
         isRoundRunning = false;
         roundAt = context.moment().plus(INTERVAL); // in case of an exception
-        boolean isPrompt = round.received().since(round.sent()).compareTo(PROMPT_ROUND) < 0;
+        NodeContact contact = context.contactOf(round);
+        boolean isPrompt =
+                contact.hasMajority() && round.received().since(round.sent()).compareTo(PROMPT_ROUND) < 0;
+        patientUntil = isPrompt
+                ? null
+                : contact.hasMajority() ? patientUntil : context.moment().plus(STABLE_AFTER);
         roundSize = isPrompt ? Math.min(MAX_COMPARED, roundSize + SMALL_ROUND) : Math.max(SMALL_ROUND, roundSize / 2);
-        context.setContact(context.contactOf(round));
+        context.setContact(contact);
         noteChanges(round.value());
         requested.forEach((alias, cluster) -> {
             Progress progress = clusters.get(alias);
@@ -402,7 +477,7 @@ final class Monitor {
                 .anyMatch(each -> each.hasProposal()
                         || (context.isWithin(URGENT_PERIOD, each.changedAt)
                                 && probes.resultInterval(each.cluster.alias()).compareTo(INTERVAL) < 0));
-        return isUrgent && !context.failovers().isAnyWaiting() ? URGENT_INTERVAL : INTERVAL;
+        return isUrgent && context.waitingFailovers() == 0 ? URGENT_INTERVAL : INTERVAL;
     }
 
     /** Records which clusters to probe and to compare, and how often. */
@@ -450,8 +525,14 @@ final class Monitor {
         ClusterView view = ClusterView.merge(cluster.servers(), reports, freshMillis, context.voters())
                 .map(merged -> Replicas.withoutRecipients(cluster, merged))
                 .orElse(null);
+        boolean isLate = awaitsOverloadedNodes(progress, view, reports, freshMillis);
+        if (!isLate) {
+            progress.noteExamination(round);
+        }
         boolean isMasterDead = false;
-        if (cluster.isDemoting()) {
+        if (isLate) {
+            progress.masterDead.observe(round, false);
+        } else if (cluster.isDemoting()) {
             isMasterDead = view != null
                     && KnownServers.isMasterDead(cluster.master().address(), KnownServers.knownFromLog(cluster), view)
                     && new Witnesses(cluster, view).confirmDeath();
@@ -482,7 +563,31 @@ final class Monitor {
         Duration silence = isMasterDead && view != null
                 ? new Witnesses(cluster, view).silence().orElse(null)
                 : null;
-        listener.onRound(cluster.alias(), round, isMasterDead, silence);
+        // a waiting failover keeps its place, but begins only after a round with fresh evidence
+        if (!isLate || !context.failovers().isWaiting(cluster.alias())) {
+            listener.onRound(cluster.alias(), round, isMasterDead, silence);
+        }
+    }
+
+    /**
+     * Whether a round about a failed master shows only that the nodes are late. The diagnosis then stays as it is.
+     *
+     * @param view null without a majority
+     */
+    private boolean awaitsOverloadedNodes(
+            Progress progress, @Nullable ClusterView view, List<Map<HostPort, ProbeResult>> reports, long freshMillis) {
+        RegisteredCluster cluster = progress.cluster;
+        HostPort master = cluster.master().address();
+        if (!context.isAnyNodeOverloaded()
+                || !probes.isMasterDown(cluster)
+                || cluster.isDemoting()
+                || progress.hasProposal()) {
+            return false;
+        }
+        return view == null
+                || ((view.isDown(master) || isUnprobed(master, view))
+                        && !view.isHeardByReplica(master)
+                        && lacksFreshResults(view, reports, freshMillis));
     }
 
     /** The types of database for which a majority of the nodes has a login. */

@@ -7,7 +7,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
-/** Notices that this node cannot keep up with its probes, and reports that once. */
+/** Notices that this node cannot keep up with its probes or its failovers, and logs that once. */
 final class Overload {
 
     /** A master is probed at least every three seconds, and a probe times out after two. */
@@ -27,6 +27,7 @@ final class Overload {
     private @Nullable Moment checkAt;
     private @Nullable Moment recoveredAt;
     private int failedChecks;
+    private int shownFailovers;
 
     Overload(Context context) {
         this.context = context;
@@ -46,14 +47,18 @@ final class Overload {
         }
         checkAt = context.moment().plus(CHECK_INTERVAL);
         boolean before = holds();
-        if (isAnyProbeLate.getAsBoolean()) {
+        int waiting = context.isLeader() ? context.waitingFailovers() : 0;
+        if (waiting > 0 || isAnyProbeLate.getAsBoolean()) {
             failedChecks++;
             recoveredAt = context.moment().plus(RECOVERY);
         } else if (context.hasCome(recoveredAt)) {
             failedChecks = 0;
         }
+        if (holds() != before || (holds() && waiting != shownFailovers)) {
+            shownFailovers = waiting;
+            context.emit(new Effect.ShowOverload(holds(), waiting));
+        }
         if (holds() != before) {
-            context.emit(new Effect.ShowOverload(holds()));
             context.log(
                     Level.WARN, holds() ? "Probes are late: " + ConditionText.PROBES_LATE : "Probes are on time again");
         }

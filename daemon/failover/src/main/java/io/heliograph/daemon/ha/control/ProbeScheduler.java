@@ -22,9 +22,7 @@ import io.heliograph.daemon.ha.topology.ServerNames;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -61,10 +59,6 @@ final class ProbeScheduler implements ClusterController.Probes {
     private static final int URGENCY = 40;
 
     private static final Duration STABLE_AFTER = MASTER_INTERVAL.multipliedBy(URGENCY);
-    /** A generous estimate of what each cluster adds to the duration of a mass outage. */
-    private static final Duration TIME_PER_FAILOVER = Duration.ofMillis(120);
-
-    private static final Duration MAX_MASS_OUTAGE = Duration.ofMinutes(4);
     /**
      * Each monitored cluster adds this much to the probe interval of stable masters, and each unstable one to the
      * {@link #minInterval}.
@@ -74,15 +68,8 @@ final class ProbeScheduler implements ClusterController.Probes {
     private static final Duration MAX_MASTER_INTERVAL = Duration.ofSeconds(3);
     /** Must stay below {@link ClusterView#FRESH}. */
     private static final Duration MAX_REPLICA_INTERVAL = Duration.ofSeconds(8);
-    /** More probes would overload this node, until healthy servers time out and appear dead. */
-    private static final int MAX_IN_FLIGHT = 200;
-    /**
-     * A probe that takes this many times the average latency no longer counts as in flight, so that dead servers do not
-     * starve others.
-     */
-    private static final int SLOW_PROBE_FACTOR = 4;
-
-    private static final int LATENCY_SAMPLES = 16;
+    /** The probe interval of a cluster that awaits a decision. Its results then stay fresh until they are used. */
+    private static final Duration DECISION_INTERVAL = ClusterView.FRESH.dividedBy(2);
     /** Connections are renewed, because an open one keeps working when the server refuses new ones. */
     private static final Duration CONNECTION_AGE = Duration.ofMinutes(1);
 
@@ -128,6 +115,12 @@ final class ProbeScheduler implements ClusterController.Probes {
             this.address = address;
         }
 
+        boolean hasBlockedCommits() {
+            return !isUnreachable()
+                    && (identity.blockedWrites() != null
+                            || (identity.waitingCommits() > 0 && identity.lacksSemiSyncClients()));
+        }
+
         boolean isUnreachable() {
             return last != null && last.outcome().isDown();
         }
@@ -140,11 +133,6 @@ final class ProbeScheduler implements ClusterController.Probes {
      *     replica that is off
      */
     private record Difference(boolean isDifferent, boolean isUrgent) {}
-
-    /**
-     * @param priority time since the last probe, divided by the wanted interval; the highest value is probed first
-     */
-    private record DueProbe(Cluster cluster, Target target, Duration maxConnectionAge, double priority) {}
 
     /**
      * A promotion that a failover tool has reported.
@@ -184,6 +172,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         private final Map<Target, ProbeResult> observed = new HashMap<>();
 
         private long cachedVersion;
+        private Moment prioritizedAt = changedAt;
         private @Nullable ReportedPromotion promotion;
         private @Nullable Difference difference;
         private Moment comparedAt = publishedAt;
@@ -219,6 +208,11 @@ final class ProbeScheduler implements ClusterController.Probes {
             return isTurn;
         }
 
+        /** See {@link #prioritize}. */
+        boolean isPrioritized() {
+            return context.isWithin(DECISION_INTERVAL, prioritizedAt);
+        }
+
         /** Whether another master may appear at any moment. */
         boolean awaitsPromotion() {
             return isUnpublished() && context.isWithin(PROMOTION_PERIOD, expeditedAt);
@@ -226,16 +220,12 @@ final class ProbeScheduler implements ClusterController.Probes {
 
         /**
          * Whether its last change still decides how often it is probed. In a large fleet, that ends as soon as the
-         * cluster is healthy again. In a mass outage, it lasts until the other clusters have had time to fail over:
-         * returning to the usual probes and inspections would starve them.
+         * cluster is healthy again.
          */
         boolean hasJustChanged() {
             boolean hasRecovered =
                     turns > TURNS && difference != null && !difference.isDifferent() && comparedAt.isAfter(expeditedAt);
-            long nanos = Math.max(
-                    STABLE_AFTER.toNanos(),
-                    Math.min(MAX_MASS_OUTAGE.toNanos(), unstable * TIME_PER_FAILOVER.toNanos()));
-            return !hasRecovered && context.moment().nanos() - expeditedAt.nanos() < nanos;
+            return !hasRecovered && context.isWithin(STABLE_AFTER, expeditedAt);
         }
 
         /** Whether no decision is near, so that the servers can wait for their turn. */
@@ -273,7 +263,6 @@ final class ProbeScheduler implements ClusterController.Probes {
     /** Stable clusters take turns; each is next once in this many ticks. */
     private int turns = TURNS;
 
-    private long averageLatencyNanos = MASTER_INTERVAL.toNanos();
     /** The clusters that were not {@link Cluster#isStable} in the last tick. */
     private int unstable;
     /** Those among them that {@link Cluster#awaitsPromotion await a promotion}. */
@@ -338,21 +327,17 @@ final class ProbeScheduler implements ClusterController.Probes {
         }
     }
 
-    /** Starts the probes that are due. */
+    /** Submits the probes that are due. */
     void tick() {
         overload.tick(() -> clusters.values().stream().anyMatch(this::hasLateProbe));
         inFlight.forEach(this::noteIfSlow);
-        int free = MAX_IN_FLIGHT - awaitedProbes();
-        if (free <= 0) {
-            return;
-        }
         Moment last = Objects.requireNonNullElse(tickedAt, context.moment());
         long passed = Math.max(1, context.moment().since(last).toNanos() / TICK.toNanos());
         tickedAt = tickedAt == null ? last : last.plus(TICK.multipliedBy(passed));
         ticks += passed;
         long stable = Math.min(clusters.size() * INTERVAL_PER_CLUSTER.toMillis(), MAX_MASTER_INTERVAL.toMillis());
         turns = Math.max(TURNS, (int) (stable / TICK.toMillis()));
-        List<DueProbe> due = new ArrayList<>();
+
         int unstableNow = 0;
         int awaitingNow = 0;
         for (Cluster cluster : clusters.values()) {
@@ -363,16 +348,11 @@ final class ProbeScheduler implements ClusterController.Probes {
             cluster.mayCompare |= hasTurn;
             if (hasTurn || cluster.isOverdue || (!isStable && !isThrottled(cluster))) {
                 cluster.isOverdue = false;
-                cluster.servers.forEach(target -> addIfDue(cluster, target, hasTurn, due));
+                cluster.servers.forEach(target -> submitIfDue(cluster, target, hasTurn));
             }
         }
         unstable = unstableNow;
         awaitingPromotion = awaitingNow;
-        if (due.size() > free) {
-            due.sort(Comparator.comparingDouble(probe -> -probe.priority()));
-            due.subList(free, due.size()).forEach(probe -> probe.cluster().isOverdue = true);
-        }
-        due.stream().limit(free).forEach(this::start);
     }
 
     /**
@@ -397,10 +377,18 @@ final class ProbeScheduler implements ClusterController.Probes {
                 : Optional.of(cluster.news.observe(context.state(), current, report(current.alias()), context.now()));
     }
 
-    @Override
-    public boolean isInMassOutage(String alias) {
+    /** Keeps the probes of a cluster fresh for a few seconds, before those of other clusters. */
+    void prioritize(String alias) {
         Cluster cluster = clusters.get(alias);
-        return cluster != null && cluster.hasJustChanged() && isThrottled(cluster);
+        if (cluster != null) {
+            cluster.prioritizedAt = context.moment();
+            cluster.isOverdue = true;
+        }
+    }
+
+    /** Whether this node's last probe of a cluster's master got no sign of life. */
+    boolean isMasterDown(RegisteredCluster cluster) {
+        return isUnreachable(cluster.master().address());
     }
 
     /** The leader needs new probes of a cluster to end its outage. They do not wait for the {@link #minInterval}. */
@@ -416,12 +404,16 @@ final class ProbeScheduler implements ClusterController.Probes {
         Cluster cluster = clusters.get(alias);
         Target master =
                 cluster == null ? null : targets.get(cluster.registered.master().address());
-        if (cluster == null || master == null || minInterval(cluster) <= MASTER_INTERVAL.toNanos()) {
+        if (cluster == null
+                || master == null
+                || (minInterval(cluster) <= MASTER_INTERVAL.toNanos()
+                        && !context.wasDelayedWithin(MAX_MASTER_INTERVAL))) {
             return true; // it is probed all the time
         }
         boolean isRecent = master.concludedAt != null && master.concludedAt.isAfter(after);
         if (!isRecent && !inFlight.containsKey(master)) {
-            probeSoon(alias);
+            prioritize(alias);
+            probeSoon(master);
         }
         return isRecent;
     }
@@ -473,20 +465,12 @@ final class ProbeScheduler implements ClusterController.Probes {
                 && (lastResult == null || !context.isWithin(gap, lastResult));
     }
 
-    /** Number of probes in flight that are expected to complete soon. */
-    private int awaitedProbes() {
-        return (int) inFlight.keySet().stream()
-                .filter(target -> !target.isUnreachable() && !target.isSlow)
-                .count();
-    }
-
     /**
      * A master that is slow to respond may hang. Its replicas are probed at once, because their silence counts only
      * from a probe.
      */
     private void noteIfSlow(Target target, Moment sent) {
-        Duration limit = Duration.ofNanos(Math.max(TICK.toNanos(), SLOW_PROBE_FACTOR * averageLatencyNanos));
-        if (target.isSlow || context.isWithin(limit, sent)) {
+        if (target.isSlow || context.isWithin(context.work().slowProbe(), sent)) {
             return;
         }
         target.isSlow = true;
@@ -522,6 +506,7 @@ final class ProbeScheduler implements ClusterController.Probes {
     public boolean probeSoon(String alias) {
         Cluster cluster = clusters.get(alias);
         if (cluster != null) {
+            prioritize(alias);
             cluster.servers.forEach(this::probeSoon);
         }
         return cluster != null;
@@ -532,7 +517,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         target.clusters.forEach(cluster -> cluster.isOverdue = true);
     }
 
-    private void addIfDue(Cluster cluster, Target target, boolean hasTurn, List<DueProbe> due) {
+    private void submitIfDue(Cluster cluster, Target target, boolean hasTurn) {
         boolean isMaster = target.address.equals(cluster.registered.master().address());
         // a replaced master may accept writes as soon as it returns, but only the leader can fence it
         boolean mayBeWritable = isMaster
@@ -559,21 +544,38 @@ final class ProbeScheduler implements ClusterController.Probes {
                 interval = Math.max(interval, Math.min(stableInterval, minInterval(cluster)));
             }
         }
+        interval = cluster.isPrioritized() ? Math.min(interval, DECISION_INTERVAL.toNanos()) : interval;
         Moment before = target.probedAt;
         long since = before == null ? interval : context.moment().since(before).toNanos();
         if (since < interval || inFlight.containsKey(target)) {
             cluster.isOverdue |= before == null;
             return;
         }
-        long wanted = cluster.isUnpublished() ? Math.min(normal, urgency + 1) : normal;
-        // new servers go first, shuffled: those of one data centre may all hang
-        double priority = before == null
-                ? Double.MAX_VALUE / (1 + Math.floorMod(target.address.hashCode(), MAX_IN_FLIGHT))
-                : (double) since / wanted;
         // thousands of logins would only delay the probes
         long login = Math.max(URGENT_CONNECTION_AGE.toNanos(), INTERVALS_PER_LOGIN * minInterval(cluster));
         long stable = isMaster ? CONNECTION_AGE.toNanos() : CONNECTION_AGE.toNanos() * turns / TURNS;
-        due.add(new DueProbe(cluster, target, Duration.ofNanos(isUrgent ? Math.min(login, stable) : stable), priority));
+        Duration maxConnectionAge = Duration.ofNanos(isUrgent ? Math.min(login, stable) : stable);
+        context.work()
+                .submit(
+                        target,
+                        priority(cluster, target, mayBeWritable),
+                        "",
+                        () -> start(cluster, target, maxConnectionAge));
+    }
+
+    private Priority priority(Cluster cluster, Target target, boolean mayBeWritable) {
+        if (cluster.validPromotion() != null) {
+            return Priority.RUNNING;
+        } else if (cluster.isPrioritized() || target.hasBlockedCommits()) {
+            return Priority.DUE;
+        }
+        if (context.waitingFailovers() > 0 && canWaitForFailovers(cluster, target)) {
+            return Priority.ROUTINE;
+        }
+        // another tool can promote any replica
+        boolean mayBePromoted =
+                cluster.awaitsPromotion() && !cluster.registered.policy().isAutomatic();
+        return mayBeWritable || mayBePromoted || target.last == null ? Priority.MASTER_CHECK : Priority.REPLICA_CHECK;
     }
 
     /**
@@ -590,15 +592,29 @@ final class ProbeScheduler implements ClusterController.Probes {
                 || (cluster.awaitsPromotion() && !context.failovers().isWaiting(cluster.registered.alias()));
     }
 
-    private void start(DueProbe probe) {
-        Target target = probe.target();
-        // a server of two clusters can be due twice
-        if (inFlight.putIfAbsent(target, context.moment()) == null) {
-            target.probedAt = context.moment();
-            Monitoring.Kind kind =
-                    probe.cluster().registered.monitoring().orElseThrow().kind();
-            context.call(
-                    new Call.Probe(kind, target.address, probe.maxConnectionAge()), sample -> onResult(target, sample));
+    /** True for a dead replica, and for a cluster whose results would expire before the turn of its failover. */
+    private boolean canWaitForFailovers(Cluster cluster, Target target) {
+        RegisteredCluster registered = cluster.registered;
+        boolean needsFence =
+                context.isLeader() && registered.roles().of(target.address).isUnfenced();
+        return registered.policy().isAutomatic()
+                && !registered.isDemoting()
+                && !cluster.awaitsPromotion()
+                && !needsFence
+                && (target.isUnreachable() || isMasterDown(registered));
+    }
+
+    private void start(Cluster cluster, Target target, Duration maxConnectionAge) {
+        if (!target.clusters.contains(cluster)) {
+            return; // it was removed while the probe waited
+        }
+        inFlight.put(target, context.moment());
+        target.probedAt = context.moment();
+        Monitoring.Kind kind = cluster.registered.monitoring().orElseThrow().kind();
+        long id = context.call(
+                new Call.Probe(kind, target.address, maxConnectionAge), sample -> onResult(target, sample));
+        if (target.last != null && target.last.outcome().state() == Outcome.State.UNREACHABLE) {
+            context.work().release(id);
         }
     }
 
@@ -615,8 +631,9 @@ final class ProbeScheduler implements ClusterController.Probes {
                 probeReplicasSoon(target);
             }
             target.identity = status;
-            averageLatencyNanos +=
-                    (sample.received().since(sample.sent()).toNanos() - averageLatencyNanos) / LATENCY_SAMPLES;
+        }
+        if (status != null || outcome.state() == Outcome.State.REFUSED) {
+            context.work().onProbeLatency(context.moment().since(sample.sent()));
         }
         Moment at = status == null ? sample.received() : sample.sent();
         Result before = target.last;
@@ -699,8 +716,7 @@ final class ProbeScheduler implements ClusterController.Probes {
                         ? ProbeResult.failed(result.outcome())
                         : names(cluster.registered, Map.of()).observe(target.address, status));
         Moment now = context.moment();
-        return probe.withAge(
-                now.since(result.at()).toMillis(), now.since(result.since()).toMillis());
+        return probe.withAge(now.millisSince(result.at()), now.millisSince(result.since()));
     }
 
     @Override

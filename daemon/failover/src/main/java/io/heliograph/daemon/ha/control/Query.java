@@ -21,8 +21,19 @@ import java.util.Set;
  */
 public sealed interface Query<R> {
 
-    /** This node's part of {@link Call.AskPeers}. */
-    record OwnReport(Set<String> aliases) implements Query<Report> {}
+    /**
+     * This node's part of {@link Call.AskPeers}.
+     *
+     * @param aliases the clusters whose probe results are wanted
+     * @param urgent the clusters on which the leader will decide next; this node probes them first
+     * @param waitingFailovers how many failovers wait on the leader; 0 if a follower asks
+     */
+    record OwnReport(Set<String> aliases, Set<String> urgent, int waitingFailovers) implements Query<Report> {
+
+        public OwnReport(Set<String> aliases) {
+            this(aliases, Set.of(), 0);
+        }
+    }
 
     /** A hook has reported that another tool promoted this server. */
     record Promotion(String alias, HostPort master) implements Query<Boolean> {}

@@ -19,6 +19,7 @@ import io.heliograph.daemon.ha.plan.Leader;
 import io.heliograph.daemon.ha.roles.RoleMemory;
 import io.heliograph.daemon.ha.roles.Roles;
 import io.heliograph.daemon.ha.topology.FormerMasters;
+import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -156,6 +157,7 @@ final class Reconciler {
     Roles begin(RegisteredCluster cluster, Sample<ClusterView> reads, ClusterView probes) {
         enter(cluster);
         cancelObsoleteJobs();
+
         memory.observeRound(cluster, reads, probes, context.now());
         return roles(cluster, reads.value(), probes);
     }
@@ -166,6 +168,7 @@ final class Reconciler {
     }
 
     private void enter(RegisteredCluster cluster) {
+        memory.setLeaderLate(context.wasDelayedWithin(SemiSyncReplicas.ACK_TIMEOUT));
         Reparent reparent = cluster.reparentOrNull();
         Scope current = new Scope(
                 context.leaderTerm(),

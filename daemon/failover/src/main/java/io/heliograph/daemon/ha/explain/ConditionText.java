@@ -137,4 +137,8 @@ public final class ConditionText {
                 + oldMasters.stream().map(HostPort::toString).collect(Collectors.joining(" and ")) + "; they were "
                 + TimelineText.finding(LossFinding.POSSIBLY_ACKNOWLEDGED);
     }
+
+    public static String failoversWait(int count) {
+        return count == 1 ? "1 failover is waiting" : count + " failovers are waiting";
+    }
 }

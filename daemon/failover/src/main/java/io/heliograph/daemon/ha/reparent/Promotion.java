@@ -15,7 +15,6 @@ import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.roles.Roles;
 import io.heliograph.daemon.ha.topology.Replicas;
-import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -155,7 +154,7 @@ final class Promotion {
                 .filter(action -> action instanceof Action.Run run && startsSemiSyncReceiver(run))
                 .count();
         Duration slice = connecting >= semiSync.requiredAcks() ? CONNECT_TIME : PREPARATION_TIME;
-        long leftMillis = Math.min(SemiSyncReplicas.ACK_TIMEOUT.toMillis(), semiSync.timeoutMillis())
+        long leftMillis = Math.min(round.roles().ackTimeout().toMillis(), semiSync.timeoutMillis())
                 - attempt.waitedForReplicas(round.now().monotonic()).toMillis();
         return Duration.ofMillis(Math.max(0, Math.min(leftMillis, slice.toMillis())));
     }

@@ -110,6 +110,17 @@ public final class RoleMemory {
     /** For each stopped receiver, the longest time for which it can have tried to connect. */
     private final Map<HostPort, Duration> triedFor = new HashMap<>();
 
+    private boolean isLeaderLate;
+
+    /** Call before each round, with whether this node's own delay can have held up the last ones. */
+    public void setLeaderLate(boolean isLate) {
+        isLeaderLate = isLate;
+    }
+
+    boolean isLeaderLate() {
+        return isLeaderLate;
+    }
+
     public PurgedGtids purged() {
         return purged;
     }

@@ -12,6 +12,7 @@ import io.heliograph.daemon.ha.rebuild.Rebuilding;
 import io.heliograph.daemon.ha.topology.Durability;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -154,6 +155,11 @@ public final class Roles {
     /** Whether the policy lets the leader turn semi-sync off on the master, and the missing ACKs are no fence. */
     public boolean mayCommitAlone() {
         return cluster.policy().isLossless() && !cluster.policy().isStrict() && semiSync.mayReleaseCommits();
+    }
+
+    /** How long the master may wait for ACKs before it commits alone. */
+    public Duration ackTimeout() {
+        return semiSync.ackTimeout();
     }
 
     /** Whether a commit on the published master would return without a delay. */

@@ -19,6 +19,7 @@ import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -39,6 +40,9 @@ import java.util.stream.Stream;
  * </ul>
  */
 public final class SemiSyncSet {
+
+    /** It is bounded, because the start of a replica can also fail for good. */
+    private static final Duration LATE_LEADER_ACK_TIMEOUT = Duration.ofMinutes(1);
 
     /**
      * What was true before a marker was written, and what its arrival therefore proves.
@@ -152,8 +156,7 @@ public final class SemiSyncSet {
     private boolean shouldSendAcks(HostPort server) {
         // the preferred senders can seem to work, and yet send no ACK, as with a full disk
         boolean lacksAcks = state.protection() == Protection.COMMITTING_ALONE
-                || (memory.hasLackedAcksFor(SemiSyncReplicas.ACK_TIMEOUT)
-                        && !memory.isLargeTransactionInTransit(now.monotonic()));
+                || (memory.hasLackedAcksFor(ackTimeout()) && !memory.isLargeTransactionInTransit(now.monotonic()));
         return (lacksAcks ? senders.eligible() : senders.wanted()).contains(server);
     }
 
@@ -352,11 +355,28 @@ public final class SemiSyncSet {
 
     // ---- commits that wait
 
+    /** How long the master may wait for ACKs. That a late leader has yet to start the replicas is not their fault. */
+    Duration ackTimeout() {
+        boolean awaitsLeader = memory.isLeaderLate()
+                && isEnough(state.semiSyncSet().stream()
+                        .filter(server -> isBusy(server)
+                                || isAboutToSendAcks(server)
+                                || (cluster.isReparenting() && view.isReachable(server))));
+        return awaitsLeader ? LATE_LEADER_ACK_TIMEOUT : SemiSyncReplicas.ACK_TIMEOUT;
+    }
+
+    /** Whether a replica has missed this round although it is alive, most likely because of a running operation. */
+    private boolean isBusy(HostPort server) {
+        return state.of(server).startsReceiver()
+                && view.get(server).state() == ProbeResult.State.UNREACHABLE
+                && probes.isReachable(server);
+    }
+
     /**
      * Whether the master has gone without ACKs for too long, and nothing suggests that this is how it is being fenced.
      */
     boolean mustCommitAlone() {
-        boolean lacksAcks = memory.hasLackedAcksFor(SemiSyncReplicas.ACK_TIMEOUT)
+        boolean lacksAcks = memory.hasLackedAcksFor(ackTimeout())
                 && !memory.isLargeTransactionInTransit(now.monotonic())
                 && (source.waitingCommits() > 0 || source.lacksSemiSyncClients());
         return source.isSemiSyncMaster() && (lacksAcks || areReceivedCommitsStuck()) && mayReleaseCommits();
@@ -376,6 +396,7 @@ public final class SemiSyncSet {
      */
     private boolean isSemiSyncOffWithoutReplicas() {
         return !source.isSemiSyncMaster()
+                && state.semiSyncSet().stream().noneMatch(this::isBusy)
                 && !isEnough(replicas()
                         .filter(server -> state.of(server).isInSemiSyncSet()
                                 && (isAboutToSendAcks(server)

@@ -3,9 +3,11 @@ package io.heliograph.daemon.ha.runtime;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.control.Event;
 import io.heliograph.daemon.ha.control.Query;
 import io.heliograph.daemon.ha.model.ClusterStatus;
@@ -16,6 +18,7 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.plan.Candidates;
+import io.heliograph.daemon.ha.status.Conditions;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.ServerNames;
 import io.heliograph.daemon.masters.WriteService;
@@ -146,9 +149,11 @@ public final class LiveController implements AutoCloseable {
         return warned;
     }
 
-    /** Whether this node cannot keep up with its probes. Never blocks. */
-    public boolean isOverloaded() {
-        return environment.isOverloaded();
+    /** The condition of this node while it cannot keep up with its work; otherwise empty. Never blocks. */
+    public Optional<ActiveCondition> overload() {
+        return Optional.of(environment.overload())
+                .filter(Effect.ShowOverload::isOverloaded)
+                .map(shown -> Conditions.ofOverloadedNode(shown.waitingFailovers()));
     }
 
     /** Types of database that this node has a login for. */

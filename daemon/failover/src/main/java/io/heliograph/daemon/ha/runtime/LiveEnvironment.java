@@ -59,7 +59,7 @@ final class LiveEnvironment implements AutoCloseable {
     private static final Duration BARRIER_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(10);
 
-    private static final QueryFormat<Set<String>, Report> OBSERVATIONS_QUERY = new QueryFormat<>(
+    private static final QueryFormat<Query.OwnReport, Report> OBSERVATIONS_QUERY = new QueryFormat<>(
             "observations",
             QueriesProto.ObservationsRequest.getDefaultInstance(),
             QueriesProto.ObservationsResponse.getDefaultInstance()) {};
@@ -79,7 +79,7 @@ final class LiveEnvironment implements AutoCloseable {
     private final LiveRebuilds rebuilds;
     private final EventLoop loop;
     private final SharedBarrier barrier;
-    private final GroupQuery<Set<String>, Report> reportQuery;
+    private final GroupQuery<Query.OwnReport, Report> reportQuery;
     private final GroupQuery<Query.Fence, String> fenceQuery;
 
     private final Map<String, ClusterStatus> statuses = new ConcurrentHashMap<>();
@@ -92,7 +92,7 @@ final class LiveEnvironment implements AutoCloseable {
     private final AdminThreads adminThreads = new AdminThreads();
     private final ElasticPool commitThreads = new ElasticPool("commit", 4);
 
-    private volatile boolean isOverloaded;
+    private volatile Effect.ShowOverload overload = new Effect.ShowOverload(false, 0);
 
     /**
      * @param undelivered the stores of this node that do not have a cluster's newest keys
@@ -125,10 +125,8 @@ final class LiveEnvironment implements AutoCloseable {
                         settings.dataCentre(),
                         this::isSameHost));
         this.loop = new EventLoop(controller::step, this::perform, this::leadership);
-        this.reportQuery = new GroupQuery<>(
-                log,
-                OBSERVATIONS_QUERY,
-                aliases -> CompletableFuture.completedFuture(loop.ask(new Query.OwnReport(aliases))));
+        this.reportQuery =
+                new GroupQuery<>(log, OBSERVATIONS_QUERY, query -> CompletableFuture.completedFuture(loop.ask(query)));
         this.fenceQuery =
                 new GroupQuery<>(log, FENCE_QUERY, fence -> CompletableFuture.completedFuture(fenceLocally(fence)));
         settings.probes()
@@ -150,8 +148,8 @@ final class LiveEnvironment implements AutoCloseable {
         return statuses;
     }
 
-    boolean isOverloaded() {
-        return isOverloaded;
+    Effect.ShowOverload overload() {
+        return overload;
     }
 
     private Event.LeadershipChanged leadership() {
@@ -179,8 +177,8 @@ final class LiveEnvironment implements AutoCloseable {
             start(start.id(), start.call());
         } else if (effect instanceof Effect.Show show) {
             statuses.compute(show.alias(), (alias, before) -> show.status());
-        } else if (effect instanceof Effect.ShowOverload overload) {
-            isOverloaded = overload.isOverloaded();
+        } else if (effect instanceof Effect.ShowOverload shown) {
+            overload = shown;
         } else if (effect instanceof Effect.Log line) {
             LOG.atLevel(line.level()).log("{}", line.message());
         } else if (effect instanceof Effect.Release release) {
@@ -204,7 +202,7 @@ final class LiveEnvironment implements AutoCloseable {
         if (call instanceof Call.Probe probe) {
             complete(id, () -> probe(probe), DatabaseProbe::outcomeOf);
         } else if (call instanceof Call.AskPeers ask) {
-            complete(id, () -> reportsOfVoters(ask.aliases()), failure -> List.of());
+            complete(id, () -> reportsOfVoters(ask), failure -> List.of());
         } else if (call instanceof Call.FencePeers fence) {
             complete(id, () -> fence(new Query.Fence(fence.alias(), fence.reparentId())), Throwable::toString);
         } else if (call instanceof Call.Barrier) {
@@ -302,9 +300,9 @@ final class LiveEnvironment implements AutoCloseable {
     /**
      * Does not wait for a node that did not respond last time, because a node that is down must not delay a decision.
      */
-    private CompletableFuture<List<Report>> reportsOfVoters(Set<String> aliases) {
+    private CompletableFuture<List<Report>> reportsOfVoters(Call.AskPeers ask) {
         Moment sent = EventLoop.moment();
-        return reportQuery.broadcastToResponsive(aliases, REPORT_TIMEOUT).thenApply(answers -> {
+        return reportQuery.broadcastToResponsive(ask.query(), ask.timeout()).thenApply(answers -> {
             Map<GroupMember, Report> reports = aged(answers, sent);
             reports.keySet().removeIf(member -> !member.voting());
             return List.copyOf(reports.values());
@@ -314,7 +312,9 @@ final class LiveEnvironment implements AutoCloseable {
     /** See {@link LiveController#reportsOfAll}. */
     CompletableFuture<Map<GroupMember, Report>> reportsOfAll(Set<String> aliases) {
         Moment sent = EventLoop.moment();
-        return reportQuery.broadcast(aliases, REPORT_TIMEOUT).thenApply(answers -> aged(answers, sent));
+        return reportQuery
+                .broadcast(new Query.OwnReport(aliases), REPORT_TIMEOUT)
+                .thenApply(answers -> aged(answers, sent));
     }
 
     /** See {@link LiveController#dataCentreOf}. */

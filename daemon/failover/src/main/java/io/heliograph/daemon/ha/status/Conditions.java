@@ -481,4 +481,12 @@ public record Conditions(
         return cluster.isChangingMaster()
                 && Objects.requireNonNull(cluster.reparentOrNull()).isFailover();
     }
+
+    /** @param waitingFailovers 0 unless the node leads */
+    public static ActiveCondition ofOverloadedNode(int waitingFailovers) {
+        ActiveCondition late = ActiveCondition.of(Condition.PROBES_LATE, ConditionText.PROBES_LATE, Advice.ADD_CPU);
+        return waitingFailovers == 0
+                ? late
+                : late.withFact(ConditionText.failoversWait(waitingFailovers)).withImpact(Impact.BRIEF_OUTAGE);
+    }
 }

@@ -104,7 +104,7 @@ class MassFailoverTest {
         for (var start : node.pending(Call.class)) {
             Call<?> call = start.value().call();
             if (call instanceof Call.AskPeers ask) {
-                Report own = node.ask(new Query.OwnReport(ask.aliases()));
+                Report own = node.ask(ask.query());
                 node.complete(start, Collections.nCopies(3, own));
             } else if (call instanceof Call.Probe probe) {
                 if (!areProbesStuck) {
@@ -167,11 +167,13 @@ class MassFailoverTest {
 
         runUntil(() -> replaced() > CLUSTERS / 2, Duration.ofSeconds(15));
         assertThat(node.state().clusters().all())
-                .as("the first clusters wait for their protection while others have no master")
-                .noneMatch(cluster -> cluster.reparentOrNull() != null
-                        && cluster.reparentOrNull().phase() == Reparent.Phase.DONE);
+                .as("only the share of routine work restores the protection while others have no master")
+                .filteredOn(cluster -> cluster.reparentOrNull() != null
+                        && cluster.reparentOrNull().phase() == Reparent.Phase.DONE)
+                .extracting(RegisteredCluster::alias)
+                .hasSizeLessThan(CLUSTERS / 20);
         runUntil(() -> replaced() == CLUSTERS, Duration.ofSeconds(10));
-        assertThat(mostRunning).isBetween(2L, FailoverQueue.MAX_WORKING + 4L);
+        assertThat(mostRunning).isBetween(2L, WorkQueue.MAX_CAPACITY / WorkQueue.ROUND_LOAD + 4L);
 
         runUntil(this::areAllProtected, Duration.ofSeconds(60));
         runUntil(

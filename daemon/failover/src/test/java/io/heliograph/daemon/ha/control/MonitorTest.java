@@ -100,7 +100,7 @@ class MonitorTest {
     private void answerRound() {
         assertThat(node.pending(Call.AskPeers.class)).hasSize(1);
         Sample<Effect.Start> start = node.pending(Call.AskPeers.class).get(0);
-        Set<String> aliases = ((Call.AskPeers) start.value().call()).aliases();
+        Set<String> aliases = ((Call.AskPeers) start.value().call()).query().aliases();
         requests += aliases.size();
         compared.addAll(aliases);
         Report report = report(aliases);

@@ -68,8 +68,7 @@ class OverloadTest {
             node.runFor(ProbeScheduler.TICK);
             servers.advance(ProbeScheduler.TICK.toMillis());
             for (var start : node.pending(Call.AskPeers.class)) {
-                Report own = node.ask(
-                        new Query.OwnReport(((Call.AskPeers) start.value().call()).aliases()));
+                Report own = node.ask(((Call.AskPeers) start.value().call()).query());
                 node.complete(start, List.of(own, ofFollowers.apply(own), ofFollowers.apply(own)));
             }
             node.status("orders").ifPresent(status -> status.conditions().forEach(each -> shown.add(each.kind())));

@@ -274,6 +274,7 @@ class ProbeSchedulerTest {
         runFor(2);
         assertThat(maxAge).as("not thousands of logins at once").isGreaterThan(Duration.ofSeconds(5));
         answers.put("db1", CompletableFuture.failedFuture(new TimeoutException()));
+        runFor(3); // until the master's next turn, the cluster has no condition
         for (int second = 0; second < 200; second++) {
             runFor(1);
             report();
@@ -415,7 +416,7 @@ class ProbeSchedulerTest {
     /** At the usual rate, these clusters would take the CPU time from the failovers that still wait. */
     @Tag("ha")
     @Test
-    void when_a_thousand_clusters_have_lost_a_server_then_a_follower_spares_its_probes_for_two_minutes() {
+    void when_a_thousand_clusters_have_lost_a_server_then_a_follower_spares_its_probes_until_they_are_stable() {
         node.setLeader(false);
         for (int i = 0; i < 1_000; i++) {
             List<HostPort> servers = List.of(new HostPort("many" + i, 3306), new HostPort("lost" + i, 3306));
@@ -427,8 +428,8 @@ class ProbeSchedulerTest {
         answers.replaceAll((host, answer) ->
                 host.startsWith("lost") ? CompletableFuture.failedFuture(new TimeoutException()) : answer);
 
-        assertThat(probesInTwelveSecondsAfter(60, "many1")).isEqualTo(2);
-        assertThat(probesInTwelveSecondsAfter(66, "many1")).isEqualTo(4);
+        assertThat(probesInTwelveSecondsAfter(10, "many1")).isEqualTo(2);
+        assertThat(probesInTwelveSecondsAfter(20, "many1")).isEqualTo(4);
     }
 
     private int probesInTwelveSecondsAfter(int seconds, String host) {

@@ -40,7 +40,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimNode {
 
-    private static final long ASK_TIMEOUT_MILLIS = 1_000;
     private static final long FENCE_TIMEOUT_MILLIS = 500;
 
     private final Simulation sim;
@@ -439,7 +438,7 @@ final class SimNode {
 
         private void askPeers(Call.AskPeers ask, Consumer<Object> done) {
             long start = sim.now();
-            broadcast(peer -> peer.ask(new Query.OwnReport(ask.aliases())), ASK_TIMEOUT_MILLIS, replies -> {
+            broadcast(peer -> peer.ask(ask.query()), ask.timeout().toMillis(), replies -> {
                 List<Report> reports = new ArrayList<>();
                 replies.forEach(
                         (peer, report) -> reports.add(Wire.transmit(report).olderBy(sim.now() - start)));

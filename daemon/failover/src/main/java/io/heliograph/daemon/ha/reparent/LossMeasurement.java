@@ -48,6 +48,7 @@ public final class LossMeasurement {
                         && !probes.get(old).bypassesReadOnly())
                 .filter(old -> !(cluster.roles().of(old).noLossProof() instanceof NoLossProof.UntilFenced))
                 .flatMap(old -> failoverFrom(old, cluster, history).stream())
+                .filter(failover -> isNewerThan(failover, cluster, view, millis))
                 .flatMap(failover ->
                         measure(failover, cluster, view.get(failover.from()).server(), master.server(), probes, millis)
                                 .stream())
@@ -63,6 +64,14 @@ public final class LossMeasurement {
                                                 loss))
                                         .stream()))
                         .findFirst());
+    }
+
+    /** A node that has stalled can apply a failover before it has probed the two masters again. */
+    private static boolean isNewerThan(
+            MasterChange failover, RegisteredCluster cluster, ClusterView view, long millis) {
+        long maxAge = Math.min(ClusterView.FRESH.toMillis(), Math.max(0, millis - failover.decidedAt()));
+        return view.get(failover.from()).ageMillis() <= maxAge
+                && view.get(cluster.master().address()).ageMillis() <= maxAge;
     }
 
     /** The old masters whose failovers can have left transactions on this server. */

@@ -346,4 +346,25 @@ class LossScenarioTest extends Scenario {
                 .extracting(MasterChange::loss)
                 .isNull();
     }
+
+    @Test
+    void when_a_former_leader_thaws_with_probes_from_before_the_failover_then_it_measures_no_loss() {
+        start(Setup.asynchronous(MYSQL, 2));
+        SimNode frozen = sim.leader();
+        frozen.freeze();
+        sim.run(5_000);
+        heliograph("switchover orders");
+        expectMaster(db2);
+        expectCompletion();
+        sim.run(2_000);
+        db2.powerOff();
+        expectMaster(db1, 20_000);
+        expectCompletion();
+
+        frozen.thaw();
+        frozen.process().replicate();
+        sim.run(3_000);
+
+        assertThat(sim.log.state().history().all()).allMatch(change -> change.loss() == null);
+    }
 }

@@ -348,7 +348,8 @@ abstract class ProtectionContract {
     /** @param options with {@code %1$s} for {@code master} or {@code source} */
     private void changeSourceOfReplicas(String options) throws SQLException {
         String change = servers.either("change master to ", "change replication source to ")
-                + options.formatted(servers.either("master", "source"));
+                // MariaDB would reset the period, and the leader would then restart the replica at any moment
+                + (options + ", %1$s_heartbeat_period = 0.25").formatted(servers.either("master", "source"));
         for (int replica : List.of(2, 3)) {
             servers.run(replica, "stop replica", change, "start replica");
             awaitProtectionBy(2, 3);

@@ -657,7 +657,12 @@ final class Safety {
     void checkEqualData() {
         SimServer master = sim.master();
         List<SimServer.Transaction> written = master.transactions();
-        sim.run(1_000);
+        // the lags add up along a chain of replicas
+        sim.run(1_000
+                + sim.servers.all().stream()
+                        .mapToLong(SimServer::receiveLagMillis)
+                        .filter(lag -> lag <= 1_000)
+                        .sum());
         for (SimServer each : sim.servers.all()) {
             sim.check(!each.hasMoreThan(master), "S2: " + each + " has data that the master lacks");
             sim.check(

@@ -173,9 +173,12 @@ public final class SemiSyncSet {
         } else if (shouldSendAcks(server)) {
             return Acks.ON;
         }
+        boolean isAnnounced = state.of(server).startsReceiver(); // see canSpare
         boolean isSpare = status.maySendAcks()
                 ? SemiSyncReplicas.hasReplacement(cluster, view, server, now.millis())
-                        && isEnough(acknowledging().filter(this::shouldSendAcks).filter(this::keepsUp))
+                        && isEnough(acknowledging()
+                                .filter(this::shouldSendAcks)
+                                .filter(other -> isAnnounced || keepsUp(other)))
                 : senders.areEnough() || !status.isFitForAcks();
         return isSpare ? Acks.OFF : Acks.ON;
     }

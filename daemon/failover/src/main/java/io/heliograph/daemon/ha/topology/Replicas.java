@@ -215,7 +215,9 @@ public final class Replicas {
                 && (source.equals(reparent.from())
                         || reparent.earlierMasters().contains(source)
                         || reparent.semiSync().servers().contains(server));
+        ServerState recorded = cluster.roles().of(server);
         return !isOfReparent
+                && !(recorded.mustRejoin() && recorded.formerSources().contains(source))
                 && !cluster.roles().of(server).isBelowDonor()
                 && !cluster.roles().isOutOfService(source)
                 && !cluster.roles().of(source).isReplaced()

@@ -168,6 +168,18 @@ class LastingFaultsScenarioTest extends Scenario {
                 .isEqualTo(isRequired ? List.of(SetupText.CHOOSE_ACKS) : List.of());
     }
 
+    @Test
+    void when_the_lag_of_the_distant_replica_is_near_the_limit_then_the_neighbour_still_leaves() {
+        start(Setup.semiSync(MYSQL, 3).dataCentre(2, 0));
+        last.setReceiveLag(1_000);
+        sim.distanceMillis[db2.index()] = 40;
+        sim.run(2_000);
+
+        sim.operator.configure(each -> each.withPolicy(each.policy().withAcksFrom(AcksFrom.OTHER_DATA_CENTRE)));
+
+        sim.expect("the neighbour sends no ACKs", 15_000, () -> !db2.isAcknowledging());
+    }
+
     // ---- the data centre returns
 
     private Runnable loseDataCentreWithNeighbour() {
@@ -498,6 +510,22 @@ class LastingFaultsScenarioTest extends Scenario {
         } else {
             expectReplacement();
         }
+    }
+
+    @Test
+    void when_a_vanished_replica_has_missed_two_reparents_then_it_does_not_stay_below_its_old_master() {
+        startWithVanishedReplica(Setup.semiSync(MARIADB, 3));
+        heliograph("switchover orders --candidate db2:3306");
+        expectMaster(db2);
+        expectCompletion();
+        db2.kill();
+        db2.restart(true);
+        expectMaster(db2);
+        expectCompletion();
+
+        last.thaw();
+
+        expectMembers(15_000, "db1", "db3");
     }
 
     // ---- a pair

@@ -287,8 +287,10 @@ final class Execution {
         }
         blocked.observe(round.sample(), current.isPresent());
         unexplained.observe(round.sample(), round.cluster().isDemoting() && waitingFor == null);
-        // after the timeout, record any blocker with a command: blockers can alternate, so that none lasts
+        // After the timeout, record any blocker with a command: blockers can alternate, so that none lasts.
+        // A fence that alternates with another blocker is not the cause, because the failover has got past it.
         boolean isOverdue = unexplained.heldFor(Attempt.TIMEOUT)
+                && runs.stream().noneMatch(run -> run.operation() instanceof Operation.Fence)
                 && current.filter(each -> each.remedy().hasCommand()).isPresent();
         if (!hasRecordedBlocker && (blocked.heldFor(BLOCKED_AFTER) || isOverdue)) {
             hasRecordedBlocker = true;

@@ -579,4 +579,20 @@ class HookScenarioTest extends Scenario {
 
         assertThat(sim.status().condition()).isEqualTo(Condition.OPERATION_RUNNING);
     }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 300, 700, 1_100})
+    void when_a_hook_fails_while_fencing_fails_as_well_then_the_status_names_the_hook(int offsetMillis) {
+        start(Setup.asynchronous(MARIADB, 3).hook(PRE_PROMOTE, FAILS));
+        db1.setDiskFull(true);
+        sim.run(20_000 + offsetMillis);
+
+        heliograph("failover orders");
+        expectRunning(PRE_PROMOTE);
+        sim.run(15_000);
+
+        sim.expectAlways("the status names the hook", 60_000, () -> sim.status()
+                .message()
+                .contains("pre-promote hook failed"));
+    }
 }

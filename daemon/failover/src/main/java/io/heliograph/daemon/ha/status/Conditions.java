@@ -218,14 +218,24 @@ public record Conditions(
             return Optional.empty(); // do not advise erasing what may be the master
         }
         boolean isIncomplete = roles.of(server).isIncomplete();
-        Remedy remedy = rebuild.phase() == Rebuild.Phase.ABORTED
-                ? Advice.rebuild(cluster.alias(), server)
-                : Advice.repeatRebuild(cluster.alias(), server);
+        Remedy remedy = remedyOfUnfinished(rebuild, server);
         return Optional.of(new ActiveCondition(
                                 Condition.REBUILD_STALLED, server, RebuildText.failed(server, isIncomplete), remedy)
                         .withFact(rebuild.lastStep().text()))
                 .filter(failed -> isIncomplete
                         || (rebuild.plan().isAutomatic() && roles.of(server).isReplaced()));
+    }
+
+    private Remedy remedyOfUnfinished(Rebuild rebuild, HostPort server) {
+        if (diagnosis.detection().awaitsConfirmation()) {
+            // the restored group may have missed both the end of the rebuild and a promotion of this server
+            boolean isWritable = diagnosis.ofReplicas().stream()
+                    .anyMatch(each -> each.kind() == Condition.SPLIT_BRAIN && server.equals(each.server()));
+            return Advice.MASTER_FIRST.or(isWritable ? Advice.acceptData(cluster.alias(), server) : Remedy.NONE);
+        }
+        return rebuild.phase() == Rebuild.Phase.ABORTED
+                ? Advice.rebuild(cluster.alias(), server)
+                : Advice.repeatRebuild(cluster.alias(), server);
     }
 
     private boolean isExplainedByRebuild(ActiveCondition fault) {

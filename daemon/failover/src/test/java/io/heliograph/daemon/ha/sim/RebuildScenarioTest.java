@@ -879,4 +879,31 @@ class RebuildScenarioTest extends Scenario {
 
         assertThat(sim.erasures.areSaved(unique)).isTrue();
     }
+
+    @Test
+    void when_a_restored_group_awaits_a_confirmation_then_it_does_not_advise_erasing_an_incomplete_server() {
+        start(three(MYSQL));
+        rebuild(last);
+        expectErasure(last);
+        byte[] backup = sim.log.backup();
+        expect(last, Phase.COMPLETED);
+        expectHealth();
+        heliograph("switchover orders --candidate db3:3306");
+        expectMaster(last);
+        expectCompletion();
+        db1.changeSource(null);
+        db2.changeSource(null);
+        sim.operator.restore(backup);
+        sim.run(3_000);
+        sim.log.commit(
+                null,
+                new Command.WithdrawMaster(
+                        "orders", sim.cluster().revision().value(), sim.leader().wallMillis(), false));
+        sim.run(20_000);
+
+        assertThat(sim.status().conditions())
+                .filteredOn(each -> each.kind() == Condition.REBUILD_STALLED)
+                .extracting(each -> each.remedy())
+                .containsExactly(Advice.MASTER_FIRST.or(Advice.acceptData("orders", last.address())));
+    }
 }

@@ -438,9 +438,7 @@ final class Failover {
         return Action.await(
                 server,
                 ServerClauses.APPLYING_RELAY_LOG,
-                instead == null
-                        ? abortIfMasterIsBack().or(Advice.AWAIT_APPLIER)
-                        : Advice.AWAIT_APPLIER.or(force(instead)));
+                Advice.AWAIT_APPLIER.or(instead == null ? abortIfMasterIsBack() : force(instead)));
     }
 
     /** Only a forced failover discards the only copy of a write. */
@@ -539,6 +537,6 @@ final class Failover {
     }
 
     private Remedy abortIfMasterIsBack() {
-        return round.isReachable(master) ? Advice.abort(cluster.alias()) : Remedy.NONE;
+        return round.isReachable(master) ? Advice.abortToKeepMaster(cluster.alias()) : Remedy.NONE;
     }
 }

@@ -6,6 +6,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.topology.KnownServers;
@@ -396,5 +397,22 @@ class DurabilityScenarioTest extends Scenario {
         assertThat(reused.size()).isPositive();
         assertThat(GtidSet.parse(stateOf(db1).verdict().gtids()).contains(reused))
                 .isTrue();
+    }
+
+    @Test
+    void when_the_master_may_not_resume_and_the_only_applier_is_blocked_then_the_safe_step_is_to_unblock_it() {
+        startWithDb2AsMaster(Setup.semiSync(MARIADB, 3));
+        stopFlushing(db2);
+        last.setApplierBlocked(true);
+        sim.run(1_000);
+        db2.restart(true);
+        sim.run(20_000);
+        heliograph("failover orders --candidate db3:3306 --force");
+        sim.run(20_000);
+
+        assertThat(sim.status().worst().remedy().withoutLastResort()).isEqualTo(Advice.AWAIT_APPLIER);
+
+        last.setApplierBlocked(false);
+        expectMaster(last);
     }
 }

@@ -294,10 +294,24 @@ final class SimOperator {
     private boolean runSafeCommand(Remedy remedy) {
         if (isOneOf(remedy, Advice.reviewLoss(ALIAS))) {
             return run("heliograph acknowledge " + ALIAS);
+        } else if (remedy.equals(Advice.AWAIT_APPLIER.or(Advice.abortToKeepMaster(ALIAS)))) {
+            return unblockApplier(
+                    sim.servers.get(sim.reparent().progress().waitingFor().server()));
         }
+
         return changesSomething(remedy.command())
                 && !hasFailedToSave(remedy.command())
                 && run(remedy.command(), () -> sim.promises.beforeSafeStep(remedy));
+    }
+
+    /** Returns false if the server's process list shows no lock. */
+    private boolean unblockApplier(SimServer server) {
+        if (!server.isApplierBlocked()) {
+            return false;
+        }
+        intervene("ends the lock on " + server);
+        server.setApplierBlocked(false);
+        return true;
     }
 
     /** Whether this is a rebuild whose last run has told the operator that the errant transactions cannot be saved. */
@@ -342,18 +356,20 @@ final class SimOperator {
     private boolean confirmMaster() {
         sim.servers.all().stream().filter(server -> shown(server).isDown()).forEach(this::start);
         ClusterView view = read();
-        List<HostPort> tops = view.reachable().stream()
-                .filter(server -> view.get(server).source() == null || Replicas.isPromoted(view.get(server)))
+        // "cluster show" also lists a server that the restored group takes for incomplete
+        List<HostPort> tops = sim.cluster().servers().stream()
+                .filter(server -> view.actual(server).isReachable())
+                .filter(server -> view.actual(server).source() == null || Replicas.isPromoted(view.actual(server)))
                 .toList();
-        Predicate<HostPort> isNewest = server -> tops.stream().allMatch(other -> view.get(server)
+        Predicate<HostPort> isNewest = server -> tops.stream().allMatch(other -> view.actual(server)
                 .server()
                 .executed()
-                .contains(view.get(other).server().executed()));
+                .contains(view.actual(other).server().executed()));
         HostPort published = sim.cluster().master().address();
         // if the positions do not decide, the roles show which server the applications wrote to last
         HostPort newest = tops.stream()
                 .max(Comparator.comparing(isNewest::test)
-                        .thenComparing(server -> view.get(server).writable())
+                        .thenComparing(server -> view.actual(server).writable())
                         .thenComparing(view::hasRunningReplica)
                         .thenComparing(published::equals))
                 .orElse(published);

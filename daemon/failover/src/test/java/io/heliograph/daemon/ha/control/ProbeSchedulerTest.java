@@ -192,7 +192,8 @@ class ProbeSchedulerTest {
         probeCounts.clear();
         isDelayed = true;
         monitoring("slow", 2_000);
-        for (int i = 0; i < 100; i++) {
+        // a node that is this late runs only 24 probes at a time, so it needs 84 steps for all servers
+        for (int i = 0; i < 400; i++) {
             List<Sample<Effect.Start>> before = node.pending(Call.Probe.class);
             node.jump(Duration.ofSeconds(1));
             complete(before);

@@ -210,6 +210,7 @@ final class Liveness {
         sim.check(
                 ready.candidates().contains(sim.master().address()) || inMaintenance.contains(sim.master()),
                 "L1: " + sim.master() + " was promoted, but readiness listed only " + ready.candidates());
+        sim.expect("a node leads", ELECTION_MILLIS, () -> sim.log.leader() != null);
         sim.check(
                 !sim.leader().reaches(candidate)
                         || candidate.missingOn(sim.master()).stream().allMatch(each -> !old.has(each)),

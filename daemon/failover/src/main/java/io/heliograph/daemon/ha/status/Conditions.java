@@ -213,12 +213,13 @@ public record Conditions(
                                     RebuildText.blocked(server, wait.message()),
                                     wait.remedy().or(Advice.unblockRebuild(cluster.alias(), server))));
         }
-        if (diagnosis.detection().condition() == Condition.UNCONFIRMED_MASTER
+        Condition detected = diagnosis.detection().condition();
+        if ((detected == Condition.UNCONFIRMED_MASTER || detected == Condition.DATA_CHANGED)
                 && server.equals(diagnosis.detection().server())) {
             return Optional.empty(); // do not advise erasing what may be the master
         }
         boolean isIncomplete = roles.of(server).isIncomplete();
-        Remedy remedy = remedyOfUnfinished(rebuild, server);
+        Remedy remedy = remedyOfFailedRebuild(rebuild, server);
         return Optional.of(new ActiveCondition(
                                 Condition.REBUILD_STALLED, server, RebuildText.failed(server, isIncomplete), remedy)
                         .withFact(rebuild.lastStep().text()))
@@ -226,12 +227,12 @@ public record Conditions(
                         || (rebuild.plan().isAutomatic() && roles.of(server).isReplaced()));
     }
 
-    private Remedy remedyOfUnfinished(Rebuild rebuild, HostPort server) {
-        if (diagnosis.detection().awaitsConfirmation()) {
+    private Remedy remedyOfFailedRebuild(Rebuild rebuild, HostPort server) {
+        if (diagnosis.detection().awaitsConfirmation() || (isPausedByRestore && !hasWorkingMaster())) {
             // the restored group may have missed both the end of the rebuild and a promotion of this server
-            boolean isWritable = diagnosis.ofReplicas().stream()
+            boolean actsAsMaster = diagnosis.ofReplicas().stream()
                     .anyMatch(each -> each.kind() == Condition.SPLIT_BRAIN && server.equals(each.server()));
-            return Advice.MASTER_FIRST.or(isWritable ? Advice.acceptData(cluster.alias(), server) : Remedy.NONE);
+            return Advice.MASTER_FIRST.or(actsAsMaster ? Advice.acceptData(cluster.alias(), server) : Remedy.NONE);
         }
         return rebuild.phase() == Rebuild.Phase.ABORTED
                 ? Advice.rebuild(cluster.alias(), server)
@@ -470,11 +471,11 @@ public record Conditions(
             return false;
         }
         ActiveCondition ofMaster = diagnosis.ofMaster();
-        // a read-only master needs no last resort if it is known to have the newest writes
-        boolean hasNewestWrites = ofMaster != null
+        // a read-only master lacks a last resort only if FailoverPlan.isLosslessAsMaster holds for it
+        boolean isLosslessAsMaster = ofMaster != null
                 && ofMaster.kind() == Condition.MASTER_READ_ONLY
                 && ofMaster.remedy().lastResort() == null;
-        return isPausedByRestore || !(cluster.policy().isLossless() || hasNewestWrites);
+        return isPausedByRestore || !(cluster.policy().isLossless() || isLosslessAsMaster);
     }
 
     /** A master that was reachable when its failover began is among the witnesses. */

@@ -274,6 +274,8 @@ class RebuildScenarioTest extends Scenario {
         sim.run(3_000);
 
         assertThat(awaitText(Condition.DATA_CHANGED, 20_000)).contains("unsafe accept-data orders db3:3306");
+        assertThat(sim.status().conditions())
+                .noneMatch(each -> each.remedy().command().contains("rebuild"));
         heliograph("unsafe accept-data orders db3:3306");
         expectMaster(last);
     }

@@ -172,7 +172,7 @@ public final class Advice {
                 "Remove that cause, or abort the operation.", Commands.abort(alias), new Action(Kind.ABORT, null));
     }
 
-    /** For a running failover that has no candidate, while its old master responds again. */
+    /** For a running failover that can promote no replica, while its old master responds again. */
     public static Remedy abortToKeepMaster(String alias) {
         return Remedy.ofLastResort(
                 "Abort the operation. The status then says how to keep the master.",

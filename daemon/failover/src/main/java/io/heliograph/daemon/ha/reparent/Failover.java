@@ -438,7 +438,8 @@ final class Failover {
         return Action.await(
                 server,
                 ServerClauses.APPLYING_RELAY_LOG,
-                Advice.AWAIT_APPLIER.or(instead == null ? abortIfMasterIsBack() : force(instead)));
+                Advice.AWAIT_APPLIER.or(
+                        instead == null ? ifMasterIsBack(Advice.abortToKeepMaster(cluster.alias())) : force(instead)));
     }
 
     /** Only a forced failover discards the only copy of a write. */
@@ -533,10 +534,12 @@ final class Failover {
     }
 
     private Remedy forceAnyReplica() {
-        return plan.forceAnyReplica().hasCommand() ? plan.forceAnyReplica() : abortIfMasterIsBack();
+        return plan.forceAnyReplica().hasCommand()
+                ? plan.forceAnyReplica()
+                : ifMasterIsBack(Advice.abort(cluster.alias()));
     }
 
-    private Remedy abortIfMasterIsBack() {
-        return round.isReachable(master) ? Advice.abortToKeepMaster(cluster.alias()) : Remedy.NONE;
+    private Remedy ifMasterIsBack(Remedy remedy) {
+        return round.isReachable(master) ? remedy : Remedy.NONE;
     }
 }

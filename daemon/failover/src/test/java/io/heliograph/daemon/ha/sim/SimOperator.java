@@ -295,8 +295,8 @@ final class SimOperator {
         if (isOneOf(remedy, Advice.reviewLoss(ALIAS))) {
             return run("heliograph acknowledge " + ALIAS);
         } else if (remedy.equals(Advice.AWAIT_APPLIER.or(Advice.abortToKeepMaster(ALIAS)))) {
-            return unblockApplier(
-                    sim.servers.get(sim.reparent().progress().waitingFor().server()));
+            Reparent.Wait wait = sim.reparent().progress().waitingFor();
+            return wait != null && unblockApplier(sim.servers.get(wait.server()));
         }
 
         return changesSomething(remedy.command())
@@ -356,7 +356,7 @@ final class SimOperator {
     private boolean confirmMaster() {
         sim.servers.all().stream().filter(server -> shown(server).isDown()).forEach(this::start);
         ClusterView view = read();
-        // "cluster show" also lists a server that the restored group takes for incomplete
+        // "cluster show" also lists a server that is recorded as incomplete
         List<HostPort> tops = sim.cluster().servers().stream()
                 .filter(server -> view.actual(server).isReachable())
                 .filter(server -> view.actual(server).source() == null || Replicas.isPromoted(view.actual(server)))

@@ -61,7 +61,7 @@ final class NodeLogs {
         report.add("… other conditions (clusters)", conditions(text, false));
     }
 
-    /** A re-elected leader counts, too, because it starts its work again. */
+    /** A re-elected leader counts as a change, because it starts its work again. */
     private int countNewTerms(String text) {
         int known = terms.size();
         TERM.matcher(text).results().forEach(found -> terms.add(found.group(1)));

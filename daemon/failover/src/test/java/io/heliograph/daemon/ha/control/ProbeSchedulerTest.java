@@ -192,7 +192,7 @@ class ProbeSchedulerTest {
         probeCounts.clear();
         isDelayed = true;
         monitoring("slow", 2_000);
-        // a node that is this late runs only 24 probes at a time, so it needs 84 steps for all servers
+        // a node that is this late runs only 24 probes at a time, so four probes of each server take 334 steps
         for (int i = 0; i < 400; i++) {
             List<Sample<Effect.Start>> before = node.pending(Call.Probe.class);
             node.jump(Duration.ofSeconds(1));

@@ -316,7 +316,17 @@ public record RoleState(long version, Protection protection, MasterState master,
         Rebuild rebuild = withAbortedRebuild(promoted, Step.Event.ABORTED_BY_PUBLICATION)
                 .of(promoted)
                 .rebuild();
+        // both servers issue the same GTIDs, so no comparison can show which writes only the old master has
+        boolean hadSameId = of(promoted).verdict() instanceof Verdict.Diverged diverged
+                && diverged.cause() == Verdict.Cause.DUPLICATE_ID;
         return withEach(servers.keySet(), its -> underNewMaster(its, old, promoted))
+                .with(
+                        old,
+                        its -> hadSameId
+                                ? its.with(new Verdict.Diverged(
+                                        Verdict.Cause.DUPLICATE_ID,
+                                        its.verdict().gtids()))
+                                : its)
                 .with(promoted, its -> ServerState.INITIAL
                         .withId(its.identity().id(), its.identity().acceptedGtids())
                         .withStartsWithAcks(its.startsWithAcks())

@@ -234,4 +234,29 @@ class VerdictScenarioTest extends Scenario {
                         .anyMatch(action -> action instanceof Action.CommitRoles commit
                                 && commit.state().of(last.address()).isDiverged());
     }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_a_replica_with_the_id_of_the_master_replaces_it_then_the_data_of_the_old_master_is_unknown(
+            boolean isByHand) {
+        start(Setup.asynchronous(MARIADB, 2));
+        int ownId = db2.backUp().id();
+        db2.restartWithIdOf(db1);
+        expectDiverged(db2);
+        db1.kill();
+        sim.run(3_000);
+        if (isByHand) {
+            sim.operator.promoteByHand(db2, true);
+        } else {
+            heliograph("failover orders --candidate db2:3306 --force");
+        }
+        expectMaster(db2);
+        sim.run(20_000);
+
+        db2.restartWithId(ownId);
+        db1.restart(true);
+        sim.run(20_000);
+
+        assertThat(stateOf(db1).verdict().hasUnknownData()).isTrue();
+    }
 }

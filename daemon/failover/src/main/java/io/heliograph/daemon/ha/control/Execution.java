@@ -288,7 +288,7 @@ final class Execution {
         blocked.observe(round.sample(), current.isPresent());
         unexplained.observe(round.sample(), round.cluster().isDemoting() && waitingFor == null);
         // After the timeout, record any blocker with a command: blockers can alternate, so that none lasts.
-        // The error of a fence must last, because a failover goes on between two attempts to fence a hung master.
+        // The error of a fence must last, because a failover continues between two attempts to fence a hung master.
         boolean isOverdue = unexplained.heldFor(Attempt.TIMEOUT)
                 && runs.stream().noneMatch(run -> run.operation() instanceof Operation.Fence)
                 && current.filter(each -> each.remedy().hasCommand()).isPresent();

@@ -885,6 +885,7 @@ public final class SimServer {
     /** As {@link #rebuildFrom}, but the copy includes the binary logs. */
     void copyFrom(SimServer other) {
         restore(new Backup(other.backUp().binlog(), idIndex, starts, other.timeline, other.systemId));
+        Arrays.setAll(unlisted, origin -> other.unlisted[origin]);
     }
 
     /** As {@link #rebuildFrom}, without the commits that wait for an ACK. A clone also copies the donor's source. */
@@ -896,7 +897,7 @@ public final class SimServer {
                 timeline,
                 systemId));
         purgeBinaryLogs();
-        Arrays.setAll(unlisted, origin -> listsHistory ? 0 : logged[origin]);
+        Arrays.setAll(unlisted, origin -> listsHistory ? donor.unlisted[origin] : logged[origin]);
         changeSource(isClone ? donor.source : null);
         startReplication();
     }

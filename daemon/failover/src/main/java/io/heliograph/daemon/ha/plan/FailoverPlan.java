@@ -195,7 +195,7 @@ public final class FailoverPlan {
         ServerStatus promoted = expectedStatus(candidate);
         GtidSet lost = situation.isMasterStillWriting()
                 ? GtidSet.NONE
-                : seenTransactions().subtract(promoted.retrieved());
+                : seenTransactions(candidate).subtract(promoted.retrieved());
         if (Durability.wasWritableAfterLoss(cluster)) {
             return new Loss(Loss.Kind.UNKNOWN, null, lost, caveats(candidate));
         } else if (isProvenBySemiSyncSet() || (isMasterIntactAndReadOnly() && lost.isEmpty())) {
@@ -550,15 +550,25 @@ public final class FailoverPlan {
     }
 
     /** What the old master is known to have had. The losses of earlier failovers are not part of that. */
-    private GtidSet seenTransactions() {
+    private GtidSet seenTransactions(HostPort candidate) {
         String masterId = Divergence.of(cluster, view).idOf(master);
         GtidSet seen = situation.lastWrites().transactions(ServerStatus.UNKNOWN);
         for (HostPort server : view.reachable()) {
             GtidSet held = at(server).server().retrieved().subtract(at(server).errant());
-            seen = seen.union(
-                    cluster.roles().of(server).verdict() instanceof Verdict.Consistent ? held : held.of(masterId));
+            seen = seen.union(held.of(masterId));
+            if (isConsistent(server)) {
+                // a candidate that was restored from a backup has old transactions that it does not list
+                GtidSet unlisted = isConsistent(candidate)
+                        ? Divergence.against(candidate, cluster, view).acceptedButUnlisted(server)
+                        : GtidSet.NONE;
+                seen = seen.union(held.subtract(unlisted));
+            }
         }
         return seen;
+    }
+
+    private boolean isConsistent(HostPort server) {
+        return cluster.roles().of(server).verdict() instanceof Verdict.Consistent;
     }
 
     private List<String> caveats(HostPort candidate) {

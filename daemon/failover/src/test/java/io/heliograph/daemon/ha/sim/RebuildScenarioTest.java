@@ -843,6 +843,33 @@ class RebuildScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_stopped_replica_is_older_than_the_backup_of_the_candidate_then_no_loss_is_reported() {
+        start(Setup.asynchronous(MARIADB, 4).rebuild());
+        sim.rebuilds.listsHistory = false;
+        SimServer copy = sim.db(3);
+        last.stopReplication();
+        last.changeSource(null);
+        sim.run(8_000);
+        heliograph("switchover orders --candidate " + db2.address());
+        expectMaster(db2);
+        expectCompletion();
+        sim.run(2_000);
+        heliograph("rebuild orders " + copy.address());
+        expect(copy, Phase.COMPLETED);
+        sim.operator.prefer(copy);
+        sim.applications.isIdle = true;
+        sim.run(4_000);
+
+        db2.kill();
+        sim.applications.isIdle = false;
+        expectMaster(copy);
+
+        assertThat(stateOf(db2).verdict().gtids()).isEmpty();
+        db2.restart(true);
+        sim.expect("db2 is a replica", 30_000, () -> db2.replicatesFrom(copy));
+    }
+
+    @Test
     void when_an_old_master_is_forced_back_without_its_last_commit_then_a_rebuild_saves_that_commit() {
         startWithDb2AsMaster(Setup.semiSync(MARIADB, 3).rebuild());
         sim.operator.pause(null, HOUR);

@@ -461,7 +461,11 @@ final class Monitor {
             if (progress != null
                     && cluster.equals(progress.cluster)
                     && context.state().clusters().get(alias).equals(Optional.of(cluster))) {
-                context.runFor(alias, () -> evaluate(progress, round));
+                // each cluster keeps its last round, which must not grow with the fleet
+                List<Report> reports = round.value().stream()
+                        .map(report -> report.about(alias))
+                        .toList();
+                context.runFor(alias, () -> evaluate(progress, round.with(reports)));
             }
         });
         roundAt = context.moment().plus(pauseAfter(round));

@@ -44,4 +44,24 @@ public record Report(
         evidence.replaceAll((alias, each) -> each.olderBy(millis));
         return new Report(kinds, differences, changed, named, older, evidence, hooks, node, dataCentre, isOverloaded);
     }
+
+    /** Leaves out what concerns other clusters, and the three lists that schedule the rounds. */
+    public Report about(String alias) {
+        return new Report(
+                kinds,
+                Set.of(),
+                Set.of(),
+                Map.of(),
+                only(alias, clusters),
+                only(alias, deadMasters),
+                hooks,
+                node,
+                dataCentre,
+                isOverloaded);
+    }
+
+    private static <V> Map<String, V> only(String alias, Map<String, V> byAlias) {
+        V value = byAlias.get(alias);
+        return value == null ? Map.of() : Map.of(alias, value);
+    }
 }

@@ -311,6 +311,7 @@ public record RoleState(long version, Protection protection, MasterState master,
     /**
      * The state for another master, which is consistent. The replicas of the semi-sync set stay in it, and remember the
      * old master as a source. Servers that remember the new master enter the set again. The cluster is not protected.
+     * If the new master has had the id of the old one, the old one is diverged.
      */
     public RoleState withMaster(HostPort old, HostPort promoted) {
         Rebuild rebuild = withAbortedRebuild(promoted, Step.Event.ABORTED_BY_PUBLICATION)

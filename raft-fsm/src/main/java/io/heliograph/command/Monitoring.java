@@ -3,6 +3,8 @@ package io.heliograph.command;
 import io.heliograph.net.HostPort;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * The database servers of a monitored cluster.
@@ -25,7 +27,7 @@ public record Monitoring(
     /** Largest number of servers of one cluster. */
     public static final int MAX_SERVERS = 50;
 
-    static final Comparator<HostPort> ORDER = Comparator.comparing(HostPort::toString);
+    static final Comparator<HostPort> ORDER = Monitoring::compareAsText;
 
     /** Type of database. */
     public enum Kind {
@@ -58,9 +60,20 @@ public record Monitoring(
 
     /** Sorts and removes duplicates, so that every node encodes the same bytes. */
     static List<HostPort> sorted(List<HostPort> servers) {
-        return servers.size() < 2
-                ? List.copyOf(servers)
-                : servers.stream().distinct().sorted(ORDER).toList();
+        Set<HostPort> sorted = new TreeSet<>(ORDER);
+        sorted.addAll(servers);
+        return List.copyOf(sorted);
+    }
+
+    /** Avoids building the two texts if it can, because the rules sort addresses after every probe. */
+    private static int compareAsText(HostPort one, HostPort other) {
+        String first = one.host();
+        String second = other.host();
+        boolean hasBrackets = first.contains(":") || second.contains(":");
+        if (hasBrackets || first.startsWith(second) || second.startsWith(first)) {
+            return one.equals(other) ? 0 : one.toString().compareTo(other.toString());
+        }
+        return first.compareTo(second);
     }
 
     public Monitoring withKnown(List<HostPort> nextLastReplicas, List<KnownServer> nextKnown) {

@@ -642,7 +642,8 @@ final class DeliveryWorker {
 
     /** Empty if the store holds the newest write set of the cluster. */
     Optional<UnconfirmedMaster> unconfirmed(RegisteredCluster cluster) {
-        HeadState head = heads.getOrDefault(cluster.head(), new HeadState(cluster.head()));
+        String name = cluster.head();
+        HeadState head = Objects.requireNonNullElseGet(heads.get(name), () -> new HeadState(name));
         // drift is not reported while its first repair is under way
         HostPort read = head.hasFailed || head.delivered != null ? addressIn(head.storedValue) : null;
         if (read == null && head.holds(cluster.revision())) {

@@ -229,12 +229,13 @@ final class MySqlConnection extends SqlConnection {
 
     /** Replaces a replication error, which quotes the statement or the row that failed. */
     private static String describe(String errno, String text) {
+        if (text.isEmpty()) {
+            return "";
+        }
         Matcher retries = RETRIES.matcher(text);
         boolean isConnecting = CONNECTING.matcher(text).lookingAt();
-        return text.isEmpty()
-                ? ""
-                : ServerText.error(errno)
-                        + (isConnecting && retries.find() ? " while connecting to the source; " + retries.group() : "");
+        return ServerText.error(errno)
+                + (isConnecting && retries.find() ? " while connecting to the source; " + retries.group() : "");
     }
 
     private void endQuery(@Nullable ServerError error) {

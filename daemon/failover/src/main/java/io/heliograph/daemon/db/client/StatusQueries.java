@@ -21,7 +21,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -294,9 +293,7 @@ final class StatusQueries {
                 for (String column : GTIDS) {
                     gtids += row.getOrDefault(column, "").length();
                 }
-                if (!Stream.concat(IDS.stream(), GTIDS.stream())
-                        .map(row::get)
-                        .allMatch(text -> text == null || isIdentifier(text))) {
+                if (!hasIdentifiers(row, IDS) || !hasIdentifiers(row, GTIDS)) {
                     throw new CompletionException(new ServerError("its ids or GTIDs have invalid characters"));
                 }
             }
@@ -306,6 +303,16 @@ final class StatusQueries {
             }
             return rows;
         });
+    }
+
+    private static boolean hasIdentifiers(Map<String, String> row, Set<String> columns) {
+        for (String column : columns) {
+            String text = row.get(column);
+            if (text != null && !isIdentifier(text)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Whether an id or a GTID set is safe for the Raft log, for messages, and for the environment of a hook. */
@@ -348,11 +355,16 @@ final class StatusQueries {
     /** Parses words of the form {@code name=value}. */
     private static Map<String, String> assignments(String text) {
         Map<String, String> values = new HashMap<>();
-        for (String each : NOT_IN_SETTINGS.matcher(text).replaceAll("?").split(" ", -1)) {
-            int end = each.indexOf('=');
-            if (end > 0) {
-                values.put(each.substring(0, end), each.substring(end + 1));
+        String words = NOT_IN_SETTINGS.matcher(text).replaceAll("?");
+        int start = 0;
+        while (start < words.length()) {
+            int space = words.indexOf(' ', start);
+            int end = space < 0 ? words.length() : space;
+            int equals = words.indexOf('=', start);
+            if (start < equals && equals < end) {
+                values.put(words.substring(start, equals), words.substring(equals + 1, end));
             }
+            start = end + 1;
         }
         return values;
     }

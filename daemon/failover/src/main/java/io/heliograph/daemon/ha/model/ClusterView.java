@@ -6,7 +6,6 @@ import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -101,14 +100,19 @@ public record ClusterView(
         ClusterView view =
                 new ClusterView(Basis.MAJORITY, new LinkedHashMap<>(), new HashSet<>(), new HashMap<>(), Map.of());
         for (HostPort server : addresses) {
-            List<ProbeResult> all = reports.stream()
-                    .flatMap(report -> Stream.ofNullable(report.get(server)))
-                    .toList();
-            List<ProbeResult> fresh =
-                    all.stream().filter(each -> each.ageMillis() <= freshMillis).toList();
-            List<ProbeResult> probed = fresh.stream()
-                    .filter(each -> each.state() != State.NOT_PROBED)
-                    .toList();
+            List<ServerHistory> histories = new ArrayList<>(reports.size());
+            List<ProbeResult> fresh = new ArrayList<>(reports.size());
+            for (Map<HostPort, ProbeResult> report : reports) {
+                ProbeResult probe = report.get(server);
+                if (probe != null) {
+                    histories.add(probe.history());
+                    if (probe.ageMillis() <= freshMillis) {
+                        fresh.add(probe);
+                    }
+                }
+            }
+            List<ProbeResult> probed = new ArrayList<>(fresh);
+            probed.removeIf(each -> each.state() == State.NOT_PROBED);
             HostPort canonical = canonicalAddress(fresh, voters);
             if (canonical != null) {
                 view.secondAddresses.put(server, canonical);
@@ -118,8 +122,6 @@ public record ClusterView(
                         .min(Comparator.comparingLong(ProbeResult::ageMillis))
                         .map(newest -> withBlockedWrites(newest, probed))
                         .orElseGet(() -> mergeFailures(probed, voters));
-                List<ServerHistory> histories =
-                        all.stream().map(ProbeResult::history).toList();
                 view.servers.put(
                         server,
                         merged.withHistory(
@@ -145,14 +147,13 @@ public record ClusterView(
 
     /** The server of which a majority sees this address as a second address; null for none. */
     private static @Nullable HostPort canonicalAddress(List<ProbeResult> probes, int voters) {
-        List<HostPort> votes = probes.stream()
-                .filter(ProbeResult::isSecondAddress)
-                .map(ProbeResult::source)
-                .toList();
-        return votes.stream()
-                .filter(each -> 2 * Collections.frequency(votes, each) > voters)
-                .findFirst()
-                .orElse(null);
+        Map<HostPort, Integer> votes = new HashMap<>();
+        for (ProbeResult probe : probes) {
+            if (probe.isSecondAddress() && 2 * votes.merge(probe.source(), 1, Integer::sum) > voters) {
+                return probe.source();
+            }
+        }
+        return null;
     }
 
     private static ProbeResult mergeFailures(List<ProbeResult> probes, int voters) {

@@ -4,6 +4,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -172,7 +173,7 @@ public record ServerHistory(
     }
 
     private static ServerHistory latest(Collection<ServerHistory> histories, ToLongFunction<ServerHistory> age) {
-        return histories.stream().min(Comparator.comparingLong(age)).orElse(NONE);
+        return histories.isEmpty() ? NONE : Collections.min(histories, Comparator.comparingLong(age));
     }
 
     /** Builds the histories of a cluster's servers from one node's probes. */
@@ -375,7 +376,10 @@ public record ServerHistory(
         }
 
         public ServerHistory of(HostPort address, Moment now) {
-            Entry entry = servers.getOrDefault(address, new Entry());
+            Entry entry = servers.get(address);
+            if (entry == null) {
+                return NONE;
+            }
             return new ServerHistory(
                     entry.written,
                     entry.received,

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -54,16 +55,23 @@ public final class ServerNames {
         }
         Map<HostPort, Source> sources = new LinkedHashMap<>();
         status.sources().forEach(source -> sources.putIfAbsent(sourceOf(address, status, source), source));
-        HostPort from = sources.keySet().stream()
-                .filter(monitoring.servers()::contains)
-                .findFirst()
-                .orElseGet(() -> sources.keySet().stream().findFirst().orElse(null));
+        HostPort from = preferMonitored(sources.keySet());
         Source source = from == null ? null : sources.get(from);
         boolean isReceiving = source != null && source.isReceiving();
         String lag = source == null || source.lagSeconds() < 0 ? "" : "lag " + source.lagSeconds() + " s";
         return ProbeResult.reachable(status.isWritable(), from, isReceiving)
                 .withStatus(status)
                 .withNote(source == null || isReceiving ? lag : source.error());
+    }
+
+    /** The first of these that is monitored, or else the first; null for none. */
+    private @Nullable HostPort preferMonitored(Set<HostPort> sources) {
+        for (HostPort source : sources) {
+            if (monitoring.servers().contains(source)) {
+                return source;
+            }
+        }
+        return sources.isEmpty() ? null : sources.iterator().next();
     }
 
     /** The monitored server that an address refers to; the address itself if there is none. */
@@ -106,10 +114,12 @@ public final class ServerNames {
     }
 
     private @Nullable HostPort atAddress(String host, int port) {
-        return monitoring.servers().stream()
-                .filter(server -> server.port() == port && !host.isEmpty() && isSameHost.test(server, host))
-                .findFirst()
-                .orElse(null);
+        for (HostPort server : monitoring.servers()) {
+            if (server.port() == port && !host.isEmpty() && isSameHost.test(server, host)) {
+                return server;
+            }
+        }
+        return null;
     }
 
     /** Resolves a replication source: by its address, by the identity last seen there, or by a unique server ID. */

@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -56,6 +57,10 @@ final class Context {
     private Now now = new Now(new Moment(0), Instant.EPOCH);
     private Set<Monitoring.Kind> kinds = Set.of();
     private long lastId;
+
+    /** The calls that need an admin thread, including those that the {@link WorkQueue} no longer counts. */
+    private final Set<Long> adminCalls = new HashSet<>();
+
     private long leaderTerm;
     private int voters = 1;
     private final Streak withoutMajority = new Streak();
@@ -180,7 +185,7 @@ final class Context {
 
     /** @param due when this step should have run; null if that is unknown */
     void noteIfDelayed(@Nullable Moment due) {
-        if (work.isFull() || (due != null && !isWithin(STALL, due))) {
+        if (work.isFull() || adminCalls.size() > Controller.ADMIN_THREADS || (due != null && !isWithin(STALL, due))) {
             delayedAt = moment();
         }
     }
@@ -203,6 +208,12 @@ final class Context {
     <R> long call(Call<R> call, Consumer<Sample<R>> continuation) {
         calls.put(++lastId, new Pending(alias, result -> continuation.accept((Sample<R>) result)));
         work.onStarted(lastId, call, moment());
+        if (call instanceof Call.ReadLocked
+                || call instanceof Call.Execute
+                || call instanceof Call.Inspect
+                || call instanceof Call.TestReplicationLogin) {
+            adminCalls.add(lastId);
+        }
         emit(new Effect.Start(lastId, call));
         return lastId;
     }
@@ -238,6 +249,7 @@ final class Context {
 
     void complete(Event.Completed completed) {
         work.release(completed.id());
+        adminCalls.remove(completed.id());
         Objects.requireNonNull(calls.remove(completed.id())).continuation().accept(completed.result());
     }
 }

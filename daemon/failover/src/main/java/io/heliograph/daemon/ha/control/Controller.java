@@ -52,6 +52,9 @@ public final class Controller {
     /** How long a promotion that a hook reports stays valid. */
     public static final Duration HOOK_VALIDITY = Duration.ofSeconds(4);
 
+    /** The environment runs this many calls on admin connections at a time. Further ones wait for a thread. */
+    public static final int ADMIN_THREADS = 128;
+
     /** Two scans of the state are at least one millisecond apart for every this many clusters. */
     private static final int CLUSTERS_PER_MILLI = 50;
 

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.runtime;
 
 import io.heliograph.daemon.db.Outcome;
+import io.heliograph.daemon.ha.control.Controller;
 import io.heliograph.net.HostPort;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.Set;
@@ -22,7 +23,7 @@ final class AdminThreads implements AutoCloseable {
     private static final int MAX_FOR_UNREACHABLE = 64;
 
     private final Set<HostPort> unreachable = ConcurrentHashMap.newKeySet();
-    private final ElasticPool forReachable = new ElasticPool("admin", 128);
+    private final ElasticPool forReachable = new ElasticPool("admin", Controller.ADMIN_THREADS);
     /** Has no queue: an old master that returns must be fenced at once, not after the timeouts of all others. */
     private final ExecutorService forUnreachable = new ThreadPoolExecutor(
             0,

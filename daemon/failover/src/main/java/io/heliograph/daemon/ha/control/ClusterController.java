@@ -252,7 +252,9 @@ final class ClusterController {
     }
 
     private boolean mayQueueFailover(RegisteredCluster cluster) {
-        return observer.detector(cluster).isMasterDead() && !cluster.isReparenting() && !isReplacedMasterBack(cluster);
+        return observer.detector(cluster).isMasterDead()
+                && !cluster.isReparenting()
+                && !hasWritableReplacedMaster(cluster);
     }
 
     /** Call repeatedly while the cluster is among the {@link FailoverQueue#next}. */
@@ -295,7 +297,7 @@ final class ClusterController {
     /** The priority of the next round on this cluster's servers. */
     private Priority priority() {
         RegisteredCluster cluster = observer.cluster().orElse(null);
-        if (cluster == null || isReplacedMasterBack(cluster)) {
+        if (cluster == null || hasWritableReplacedMaster(cluster)) {
             return Priority.RUNNING;
         }
         Reparent reparent = cluster.reparentOrNull();
@@ -337,8 +339,8 @@ final class ClusterController {
                 .isPresent();
     }
 
-    /** Its fence waits for no other cluster. */
-    private boolean isReplacedMasterBack(RegisteredCluster cluster) {
+    /** Such a server must be fenced before any other work. */
+    private boolean hasWritableReplacedMaster(RegisteredCluster cluster) {
         return cluster.roles().all(ServerState::isReplaced).stream().anyMatch(server -> {
             ProbeResult probe = probes.report(alias).getOrDefault(server, ProbeResult.NOT_PROBED);
             return probe.writable() || probe.bypassesReadOnly();
@@ -406,6 +408,10 @@ final class ClusterController {
         RegisteredCluster cluster = observer.cluster().orElse(null);
         if (cluster == null) {
             close();
+            return;
+        }
+        if (context.failovers().isWaiting(alias) && !observer.detector(cluster).hasRecentRound()) {
+            loop.stop(); // the evidence has expired inside this node, so the failover keeps its place
             return;
         }
         context.failovers().leave(alias);

@@ -149,7 +149,12 @@ final class FailureDetector {
             return true; // no failover is due
         }
         Moment oldest = Collections.max(List.of(deadSince, context.moment().plus(PROBE_TTL.negated())));
-        return probes.refreshProbeOfMaster(alias, oldest) && context.isFresh(lastRound, ROUND_TTL);
+        return probes.refreshProbeOfMaster(alias, oldest) && hasRecentRound();
+    }
+
+    /** Whether the last monitoring round is recent enough to begin a failover. */
+    boolean hasRecentRound() {
+        return context.isFresh(lastRound, ROUND_TTL);
     }
 
     // ---- findings
@@ -184,7 +189,7 @@ final class FailureDetector {
 
     FailoverTrigger.Findings findings(RegisteredCluster cluster, ClusterView view) {
         return new FailoverTrigger.Findings(
-                context.isFresh(lastRound, ROUND_TTL) && hasBeenDeadLongEnough(cluster, view),
+                hasRecentRound() && hasBeenDeadLongEnough(cluster, view),
                 lastRound != null,
                 lastWritable,
                 startOfBlockedWrites());

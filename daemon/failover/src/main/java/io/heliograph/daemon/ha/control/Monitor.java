@@ -169,8 +169,8 @@ final class Monitor {
         private boolean needsFrequentRounds;
 
         /**
-         * Whether the diagnosis may be out of date: a node has seen an unpublished change since, or a round without a
-         * quorum has ended the proposal.
+         * Whether the diagnosis may be out of date: a node has seen an unpublished change since, a round without a
+         * quorum has ended the proposal, or the probes for a waiting failover were too old.
          */
         private boolean isOutdated;
 
@@ -223,7 +223,7 @@ final class Monitor {
             return !context.isWithin(isUrgent ? STABLE_INTERVAL : WARNING_INTERVAL, comparedAt);
         }
 
-        /** Whether fresh probes could unblock its failover, or make one due that is not waiting yet. */
+        /** Whether its reparent is blocked, or its master is down and its automatic failover is not queued yet. */
         boolean isSuspect() {
             if (cluster.isDemoting()) {
                 return Objects.requireNonNull(cluster.reparentOrNull())
@@ -254,7 +254,8 @@ final class Monitor {
             } else if (hasProposal()) {
                 return context.isWithin(AGREEMENT_PERIOD, proposedAt) ? Priority.ROUTINE : Priority.DUE;
             } else if (context.failovers().isWaiting(cluster.alias())) {
-                return isNext && !context.isWithin(QUEUED_INTERVAL, comparedAt) ? Priority.DUE : Priority.ROUTINE;
+                Duration interval = isOutdated ? CHANGED_INTERVAL : QUEUED_INTERVAL;
+                return isNext && !context.isWithin(interval, comparedAt) ? Priority.DUE : Priority.ROUTINE;
             }
             boolean mayFailOver = (cluster.isDemoting() && context.isLeader())
                     || (cluster.policy().isAutomatic() && diagnosis.isCritical() && context.waitingFailovers() == 0);
@@ -297,7 +298,7 @@ final class Monitor {
     private int roundSize = MAX_COMPARED;
 
     /** Until when the rounds use the {@link #MAX_REPORT_TIMEOUT}; null if the last one was prompt. */
-    private @Nullable Moment patientUntil;
+    private @Nullable Moment longTimeoutUntil;
 
     Monitor(Context context, Duration blankAfter, ProbeScheduler probes, Listener listener) {
         this.context = context;
@@ -389,7 +390,7 @@ final class Monitor {
         if (context.isLeader()) {
             context.setBacklog(query.waitingFailovers());
         }
-        Duration timeout = context.hasCome(patientUntil) ? REPORT_TIMEOUT : MAX_REPORT_TIMEOUT;
+        Duration timeout = context.hasCome(longTimeoutUntil) ? REPORT_TIMEOUT : MAX_REPORT_TIMEOUT;
         context.call(new Call.AskPeers(query, timeout), round -> onReports(requested, round));
         return null;
     }
@@ -433,14 +434,26 @@ final class Monitor {
         int max = context.isLeader() ? roundSize : Math.min(roundSize, MAX_COMPARED_BY_FOLLOWER);
         List<Progress> chosen = new ArrayList<>();
 
+        List<Progress> others = new ArrayList<>();
         due.forEach((priority, waiting) -> {
-            int room = priority == Priority.ROUTINE
-                    ? Math.max(MIN_ROUTINE, context.waitingFailovers() > 0 ? 0 : SMALL_ROUND - chosen.size())
-                    : max - MIN_ROUTINE - chosen.size();
-            waiting.sort(Comparator.comparing(progress -> progress.comparedAt));
-            chosen.addAll(waiting.subList(0, Math.min(room, waiting.size())));
+            if (priority != Priority.ROUTINE) {
+                moveOldest(waiting, chosen, max - MIN_ROUTINE - chosen.size());
+            }
+            others.addAll(waiting);
         });
+        // the routine places are open to every priority, so that none waits for good
+        moveOldest(
+                others,
+                chosen,
+                Math.max(MIN_ROUTINE, context.waitingFailovers() > 0 ? 0 : SMALL_ROUND - chosen.size()));
         return chosen;
+    }
+
+    private static void moveOldest(List<Progress> from, List<Progress> to, int max) {
+        from.sort(Comparator.comparing(progress -> progress.comparedAt));
+        List<Progress> oldest = from.subList(0, Math.min(max, from.size()));
+        to.addAll(oldest);
+        oldest.clear();
     }
 
     private void onReports(Map<String, RegisteredCluster> requested, Sample<List<Report>> round) {
@@ -449,9 +462,9 @@ final class Monitor {
         NodeContact contact = context.contactOf(round);
         boolean isPrompt =
                 contact.hasMajority() && round.received().since(round.sent()).compareTo(PROMPT_ROUND) < 0;
-        patientUntil = isPrompt
+        longTimeoutUntil = isPrompt
                 ? null
-                : contact.hasMajority() ? patientUntil : context.moment().plus(STABLE_AFTER);
+                : contact.hasMajority() ? longTimeoutUntil : context.moment().plus(STABLE_AFTER);
         roundSize = isPrompt ? Math.min(MAX_COMPARED, roundSize + SMALL_ROUND) : Math.max(SMALL_ROUND, roundSize / 2);
         context.setContact(contact);
         noteChanges(round.value());
@@ -568,7 +581,9 @@ final class Monitor {
                 ? new Witnesses(cluster, view).silence().orElse(null)
                 : null;
         // a waiting failover keeps its place, but begins only after a round with fresh evidence
-        if (!isLate || !context.failovers().isWaiting(cluster.alias())) {
+        if (isLate && context.failovers().isWaiting(cluster.alias())) {
+            progress.isOutdated = true;
+        } else {
             listener.onRound(cluster.alias(), round, isMasterDead, silence);
         }
     }

@@ -24,10 +24,10 @@ enum Priority {
      * This priority may start one in this many units of load, even if more urgent work waits. The number is high where
      * a task leads to many further calls.
      */
-    final int oneIn;
+    final int shareDivisor;
 
-    Priority(int oneIn) {
-        this.oneIn = oneIn;
+    Priority(int shareDivisor) {
+        this.shareDivisor = shareDivisor;
     }
 
     /** Whether this work gets only a reduced share while failovers wait. */

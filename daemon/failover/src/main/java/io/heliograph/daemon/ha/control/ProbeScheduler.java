@@ -105,7 +105,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         /** Null before the first probe, and when the next one is due at once. */
         private @Nullable Moment probedAt;
 
-        /** The {@link Result#at} of the last probe that this node did not stall in; null for none. */
+        /** The {@link Result#at} of the last result other than {@code NOT_SENT}; null for none. */
         private @Nullable Moment concludedAt;
 
         /** Whether the probe in flight has been found slow. */
@@ -357,7 +357,7 @@ final class ProbeScheduler implements ClusterController.Probes {
 
     /**
      * The shortest interval that this node can afford between two probes of an unstable cluster, in nanoseconds. It
-     * grows with the number of such clusters. Only those that await a promotion count for each other, so that a
+     * grows with the number of such clusters. Those that await a promotion have a budget of their own, so that a
      * thousand old outages do not delay the end of a new one.
      */
     private long minInterval(Cluster cluster) {
@@ -470,7 +470,7 @@ final class ProbeScheduler implements ClusterController.Probes {
      * from a probe.
      */
     private void noteIfSlow(Target target, Moment sent) {
-        if (target.isSlow || context.isWithin(context.work().slowProbe(), sent)) {
+        if (target.isSlow || context.isWithin(context.work().slowProbeThreshold(), sent)) {
             return;
         }
         target.isSlow = true;

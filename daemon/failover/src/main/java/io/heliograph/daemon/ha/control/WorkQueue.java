@@ -30,7 +30,7 @@ final class WorkQueue {
     private static final Duration RESIZE_INTERVAL = Duration.ofSeconds(1);
 
     /** While failovers wait, the share of routine work is divided by this. */
-    private static final int HELD_ROUTINE_FACTOR = 32;
+    private static final int ROUTINE_DIVISOR_DURING_FAILOVERS = 32;
 
     /** The load of a barrier or a commit, which is that of the reads that follow it. */
     static final int ROUND_LOAD = 6;
@@ -52,7 +52,7 @@ final class WorkQueue {
         private final Map<Object, Task> tasks = new LinkedHashMap<>();
 
         /** The {@link #totalLoad} from which the first task goes before more urgent ones. */
-        private long turnAt;
+        private long nextTurnAtLoad;
 
         Lane(Priority priority) {
             this.priority = priority;
@@ -87,7 +87,7 @@ final class WorkQueue {
             before.tasks.remove(key);
         }
         if (lane.tasks.isEmpty()) {
-            lane.turnAt = Math.max(lane.turnAt, totalLoad + priority.oneIn);
+            lane.nextTurnAtLoad = Math.max(lane.nextTurnAtLoad, totalLoad + priority.shareDivisor);
         }
         lane.tasks.put(key, new Task(alias, action));
     }
@@ -111,7 +111,7 @@ final class WorkQueue {
     /**
      * Passes the tasks that may start now to the runner.
      *
-     * @param failoversWait if so, routine work gets only its {@link Priority#oneIn share}, even if there is room
+     * @param failoversWait if so, routine work gets only a fraction of its share, even if there is room
      */
     void run(boolean failoversWait, Consumer<Task> runner) {
         int routineLeft = ROUTINE_TASKS_PER_STEP;
@@ -126,10 +126,10 @@ final class WorkQueue {
             long before = totalLoad;
             runner.accept(lane.tasks.remove(key));
             long charged = (totalLoad - before)
-                    * lane.priority.oneIn
-                    * (failoversWait && lane.priority.yieldsToFailovers() ? HELD_ROUTINE_FACTOR : 1);
-            // a lane catches up on missed turns, but owes nothing for the room that no other lane wanted
-            lane.turnAt = Math.max(before - MAX_CAPACITY, Math.min(lane.turnAt, before)) + charged;
+                    * lane.priority.shareDivisor
+                    * (failoversWait && lane.priority.yieldsToFailovers() ? ROUTINE_DIVISOR_DURING_FAILOVERS : 1);
+            // a lane keeps at most MAX_CAPACITY of credit; tasks that ran on spare capacity leave no debt
+            lane.nextTurnAtLoad = Math.max(before - MAX_CAPACITY, Math.min(lane.nextTurnAtLoad, before)) + charged;
         }
     }
 
@@ -140,7 +140,7 @@ final class WorkQueue {
             boolean isRoutine = lane.priority.yieldsToFailovers();
             if (!lane.tasks.isEmpty()
                     && (allowsRoutine || !isRoutine)
-                    && (lane.turnAt <= totalLoad
+                    && (lane.nextTurnAtLoad <= totalLoad
                             || (chosen == null && (!failoversWait || fitsBesideFailovers(lane.priority))))) {
                 chosen = lane;
             }
@@ -213,7 +213,7 @@ final class WorkQueue {
 
     /** Silent servers cost no CPU time, and must not hold up the work on others. */
     private void releaseSlowCalls(Moment now) {
-        long slowNanos = slowProbe().toNanos();
+        long slowNanos = slowProbeThreshold().toNanos();
         inFlight.values().removeIf(each -> {
             boolean isSlow = !usesLog(each.call()) && now.nanos() - each.at().nanos() >= slowNanos * each.load();
             load -= isSlow ? each.load() : 0;
@@ -228,7 +228,7 @@ final class WorkQueue {
     }
 
     /** A probe that takes this long is waiting for its server, and not for this node. */
-    Duration slowProbe() {
+    Duration slowProbeThreshold() {
         return Duration.ofNanos(Math.max(ProbeScheduler.TICK.toNanos(), SLOW_PROBE_FACTOR * probeLatencyNanos));
     }
 }

@@ -337,4 +337,31 @@ class MassFailoverTest {
                 .extracting(Step::type)
                 .contains(Step.Type.WRITES_RESUMED));
     }
+
+    @Test
+    void when_a_round_expires_during_the_first_reads_then_the_failover_keeps_its_place() {
+        killAllMasters();
+        runUntil(() -> begun() > 40 && !aboutToBegin().isEmpty(), Duration.ofSeconds(60));
+        List<String> next = aboutToBegin();
+        long before = begun();
+
+        node.jump(Duration.ofSeconds(6));
+        for (var start : node.pending(Call.ReadLocked.class)) {
+            node.complete(start, status(((Call.ReadLocked) start.value().call()).server()));
+        }
+        runUntil(() -> next.stream().allMatch(this::hasBegun), Duration.ofSeconds(120));
+
+        assertThat(begun() - before).isLessThanOrEqualTo(2 * WorkQueue.MAX_CAPACITY / WorkQueue.ROUND_LOAD);
+    }
+
+    private List<String> aboutToBegin() {
+        return node.pending(Call.ReadLocked.class).stream()
+                .map(start -> ((Call.ReadLocked) start.value().call()).alias())
+                .filter(alias -> !hasBegun(alias))
+                .toList();
+    }
+
+    private boolean hasBegun(String alias) {
+        return node.cluster(alias).reparentOrNull() != null;
+    }
 }

@@ -147,4 +147,26 @@ class OverloadedGroupTest {
 
         assertThatNoHealthyServerWasBlamed();
     }
+
+    @Test
+    void when_blocked_failovers_fill_the_rounds_then_a_promotion_by_another_tool_is_still_published() {
+        setUp(81, SimServer.MARIADB, Integer.MAX_VALUE);
+        group.nodes.forEach(node -> node.setPolicy("c80", FailoverPolicy.manual(List.of())));
+        group.callsPerTick = Integer.MAX_VALUE;
+        group.ticksPerRound = 9;
+        group.clusters.values().stream()
+                .limit(80)
+                .forEach(servers -> servers.all().get(2).kill());
+        killMasters(81);
+        run(20);
+
+        List<SimServer> servers = group.clusters.get("c80").all();
+        SimServer promoted = servers.get(1);
+        promoted.changeSource(null);
+        promoted.setWritable();
+        servers.get(2).changeSource(promoted);
+        servers.get(2).startReplication();
+
+        expectSteadyProgress(cluster -> cluster.master().address().equals(promoted.address()), 1, second -> {});
+    }
 }

@@ -34,8 +34,12 @@ final class VirtualGroup {
 
     int callsPerTick = Integer.MAX_VALUE;
 
+    /** The nodes respond to each other's monitoring rounds only once in this many ticks. */
+    int ticksPerRound = 1;
+
     private final Map<HostPort, SimServers> serversAt = new HashMap<>();
     private int leader;
+    private long ticks;
 
     VirtualGroup(int count, String version) {
         nodes.forEach(node -> node.holdsCommits = true);
@@ -79,11 +83,15 @@ final class VirtualGroup {
     void tick() {
         nodes.forEach(node -> node.runFor(ProbeScheduler.TICK));
         clusters.values().forEach(servers -> servers.advance(ProbeScheduler.TICK.toMillis()));
+        boolean servesRounds = ++ticks % ticksPerRound == 0;
         for (VirtualNode node : nodes) {
-            node.pending(Call.class).stream().limit(callsPerTick).forEach(start -> {
-                served.add(start.value().call());
-                node.complete(start, serve(node, start.value().call()));
-            });
+            node.pending(Call.class).stream()
+                    .filter(start -> servesRounds || !(start.value().call() instanceof Call.AskPeers))
+                    .limit(callsPerTick)
+                    .forEach(start -> {
+                        served.add(start.value().call());
+                        node.complete(start, serve(node, start.value().call()));
+                    });
         }
     }
 

@@ -292,7 +292,10 @@ final class Execution {
         boolean isOverdue = unexplained.heldFor(Attempt.TIMEOUT)
                 && runs.stream().noneMatch(run -> run.operation() instanceof Operation.Fence)
                 && current.filter(each -> each.remedy().hasCommand()).isPresent();
-        if (!hasRecordedBlocker && (blocked.heldFor(BLOCKED_AFTER) || isOverdue)) {
+        // a failed hook is never ordinary progress
+        boolean isNewVeto =
+                waitingFor == null && current.isPresent() && current.get().kind() == Blocker.Kind.HOOK_VETO;
+        if (!hasRecordedBlocker && (blocked.heldFor(BLOCKED_AFTER) || isOverdue || isNewVeto)) {
             hasRecordedBlocker = true;
             note(Step.Type.BLOCKED, current.orElseThrow().message());
             waitingFor = current.orElseThrow();

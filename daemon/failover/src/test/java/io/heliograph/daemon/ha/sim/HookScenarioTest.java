@@ -595,4 +595,16 @@ class HookScenarioTest extends Scenario {
                 .message()
                 .contains("pre-promote hook failed"));
     }
+
+    @Test
+    void when_a_hook_times_out_then_the_status_offers_a_command_without_a_break() {
+        start(PRE_FAILOVER, HANGS);
+        db1.kill();
+        sim.expect("the hook is shown", 10_000, () -> lastResort().endsWith("--skip-hooks"));
+
+        sim.expectAlways("a command is offered", SimHooks.TIMEOUT_MILLIS + 3_000, () -> lastResort()
+                .contains("--force"));
+
+        assertThat(lastResort()).endsWith("--force");
+    }
 }

@@ -322,7 +322,7 @@ final class SimOperator {
                         .of(HostPort.parse(command.split(" ")[3]))
                         .rebuild()
                 : null;
-        return last != null && last.lastStep().text().endsWith(DISCARD);
+        return last != null && last.lastStep().text().contains(DISCARD);
     }
 
     /** If the command is refused, does what the refusal says. */
@@ -670,7 +670,7 @@ final class SimOperator {
 
         String command = "heliograph rebuild " + ALIAS + " " + server.address();
         return run(hasFailedToSave(command) ? command + DISCARD : command)
-                || (refusal.stream().anyMatch(blocker -> blocker.message().endsWith(DISCARD))
+                || (refusal.stream().anyMatch(blocker -> blocker.message().contains(DISCARD))
                         && run(command + DISCARD));
     }
 

@@ -79,7 +79,7 @@ public sealed interface Verdict {
         ERRANT_TRANSACTIONS,
         /** It lacks transactions that have its own id, and a replica skips those. */
         SKIPPED_TRANSACTIONS,
-        /** It has had the master's id. Its GTID set shows neither what it wrote then, nor what it skipped. */
+        /** It has had the master's id, or such a server has become its master. Equal GTIDs then prove nothing. */
         DUPLICATE_ID,
         /** The group was restored from a snapshot in which the server was incomplete. Its data is unknown. */
         RESTORED_GROUP,

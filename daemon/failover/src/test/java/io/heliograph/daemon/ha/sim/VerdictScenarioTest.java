@@ -10,6 +10,7 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.Now;
+import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Sample;
 import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.daemon.ha.plan.Leader;
@@ -19,6 +20,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -258,5 +260,24 @@ class VerdictScenarioTest extends Scenario {
         sim.run(20_000);
 
         assertThat(stateOf(db1).verdict().hasUnknownData()).isTrue();
+    }
+
+    @Test
+    void when_a_replica_with_the_id_of_the_master_replaces_it_then_the_other_replicas_protect_nothing() {
+        start(Setup.semiSync(MARIADB, 3));
+        int ownId = db2.backUp().id();
+        db2.restartWithIdOf(db1);
+        expectDiverged(db2);
+        sim.run(3_000);
+        db1.kill();
+        sim.operator.promoteByHand(db2, true);
+        expectMaster(db2);
+        sim.run(20_000);
+
+        db2.restartWithId(ownId);
+        sim.run(20_000);
+
+        assertThat(stateOf(last).verdict().hasUnknownData()).isTrue();
+        assertThat(sim.status().readiness()).isNotInstanceOf(Readiness.Ready.class);
     }
 }

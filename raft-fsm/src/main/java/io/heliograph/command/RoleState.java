@@ -311,21 +311,18 @@ public record RoleState(long version, Protection protection, MasterState master,
     /**
      * The state for another master, which is consistent. The replicas of the semi-sync set stay in it, and remember the
      * old master as a source. Servers that remember the new master enter the set again. The cluster is not protected.
-     * If the new master has had the id of the old one, all other servers are diverged.
+     * If the new master was diverged by {@link Verdict.Cause#DUPLICATE_ID}, all other servers get that verdict.
      */
-    public RoleState withMaster(HostPort old, HostPort promoted) {
+    public RoleState withMaster(HostPort old, HostPort promoted, List<HostPort> monitored) {
         Rebuild rebuild = withAbortedRebuild(promoted, Step.Event.ABORTED_BY_PUBLICATION)
                 .of(promoted)
                 .rebuild();
         // both servers issue the same GTIDs, so no comparison can show whose writes a server has
         boolean hadSameId = of(promoted).verdict() instanceof Verdict.Diverged diverged
                 && diverged.cause() == Verdict.Cause.DUPLICATE_ID;
-        List<HostPort> incomparable = hadSameId
-                ? Stream.concat(Stream.of(old), servers.keySet().stream()).toList()
-                : List.of();
         return withEach(servers.keySet(), its -> underNewMaster(its, old, promoted))
                 .withEach(
-                        incomparable,
+                        hadSameId ? monitored : List.of(),
                         its -> its.with(new Verdict.Diverged(
                                 Verdict.Cause.DUPLICATE_ID, its.verdict().gtids())))
                 .with(promoted, its -> ServerState.INITIAL

@@ -79,7 +79,7 @@ public sealed interface Verdict {
         ERRANT_TRANSACTIONS,
         /** It lacks transactions that have its own id, and a replica skips those. */
         SKIPPED_TRANSACTIONS,
-        /** It has had the master's id, or such a server has become its master. Equal GTIDs then prove nothing. */
+        /** It has had the master's id, or a server with this verdict was promoted. Equal GTIDs prove nothing. */
         DUPLICATE_ID,
         /** The group was restored from a snapshot in which the server was incomplete. Its data is unknown. */
         RESTORED_GROUP,

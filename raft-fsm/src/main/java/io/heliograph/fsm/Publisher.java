@@ -108,7 +108,8 @@ final class Publisher {
                     .withoutRepointing()
                     .withMaster(
                             known.orElseThrow().master().address(),
-                            command.master().address()));
+                            command.master().address(),
+                            next.servers()));
         }
         List<String> heads = new ArrayList<>();
         WriteSet set = publish(now, next, command.decidedAt(), heads);

@@ -339,7 +339,7 @@ final class ClusterController {
                 .isPresent();
     }
 
-    /** Such a server must be fenced before any other work. */
+    /** A writable old master must be fenced before any other work. */
     private boolean hasWritableReplacedMaster(RegisteredCluster cluster) {
         return cluster.roles().all(ServerState::isReplaced).stream().anyMatch(server -> {
             ProbeResult probe = probes.report(alias).getOrDefault(server, ProbeResult.NOT_PROBED);
@@ -411,7 +411,7 @@ final class ClusterController {
             return;
         }
         if (context.failovers().isWaiting(alias) && !observer.detector(cluster).hasRecentRound()) {
-            loop.stop(); // the evidence has expired inside this node, so the failover keeps its place
+            loop.stop(); // the monitoring round expired during the reads; stay queued until the next one
             return;
         }
         context.failovers().leave(alias);

@@ -292,7 +292,7 @@ final class Execution {
         boolean isOverdue = unexplained.heldFor(Attempt.TIMEOUT)
                 && runs.stream().noneMatch(run -> run.operation() instanceof Operation.Fence)
                 && current.filter(each -> each.remedy().hasCommand()).isPresent();
-        // a failed hook is never ordinary progress
+        // show a veto at once, because the status would otherwise offer no command
         boolean isNewVeto =
                 waitingFor == null && current.isPresent() && current.get().kind() == Blocker.Kind.HOOK_VETO;
         if (!hasRecordedBlocker && (blocked.heldFor(BLOCKED_AFTER) || isOverdue || isNewVeto)) {

@@ -441,7 +441,7 @@ final class Monitor {
             }
             others.addAll(waiting);
         });
-        // the routine places are open to every priority, so that none waits for good
+        // fill the remaining slots oldest first, whatever the priority, so that no cluster starves
         moveOldest(
                 others,
                 chosen,

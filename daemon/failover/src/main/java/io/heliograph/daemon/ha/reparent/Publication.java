@@ -94,7 +94,7 @@ final class Publication {
     private RoleState withReplacedMaster(RoleState state) {
         boolean isReadOnly = round.isReachable(old) && !round.at(old).writable();
         boolean isLossless = isLosslessFailover();
-        RoleState next = state.withMaster(old, master);
+        RoleState next = state.withMaster(old, master, round.cluster().servers());
         for (HostPort earlier :
                 state.all(its -> its.hasUnrefutedNoLossProof() || its.noLossProof() instanceof NoLossProof.Shared)) {
             // keep the proof only after a switchover or lossless failover: other changes can lose acknowledged writes

@@ -198,9 +198,12 @@ public final class Verdicts {
         RoleState next = withIds(state, view, divergence);
         for (HostPort server : view.servers().keySet()) {
             if (!server.equals(candidate)) {
+                // see RoleState.withMaster; no comparison may undo that verdict
+                boolean isDivergedByPromotion = state.of(server).verdict().hasUnknownData()
+                        && !cluster.roles().of(server).verdict().hasUnknownData();
                 next = next.with(
                         server,
-                        its -> divergence.isComparable(server)
+                        its -> divergence.isComparable(server) && !isDivergedByPromotion
                                 ? its.with(divergence.verdictOf(server))
                                 : Divergence.withSuspect(its, suspect));
                 GtidSet held = view.isReachable(server)

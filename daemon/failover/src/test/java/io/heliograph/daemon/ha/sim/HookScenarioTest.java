@@ -597,7 +597,7 @@ class HookScenarioTest extends Scenario {
     }
 
     @Test
-    void when_a_hook_times_out_then_the_status_offers_a_command_without_a_break() {
+    void when_a_hook_times_out_then_the_status_always_offers_a_command() {
         start(PRE_FAILOVER, HANGS);
         db1.kill();
         sim.expect("the hook is shown", 10_000, () -> lastResort().endsWith("--skip-hooks"));

@@ -20,7 +20,6 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -262,15 +261,21 @@ class VerdictScenarioTest extends Scenario {
         assertThat(stateOf(db1).verdict().hasUnknownData()).isTrue();
     }
 
-    @Test
-    void when_a_replica_with_the_id_of_the_master_replaces_it_then_the_other_replicas_protect_nothing() {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_a_replica_with_the_id_of_the_master_replaces_it_then_the_other_replicas_are_diverged(boolean isByHand) {
         start(Setup.semiSync(MARIADB, 3));
         int ownId = db2.backUp().id();
         db2.restartWithIdOf(db1);
         expectDiverged(db2);
         sim.run(3_000);
         db1.kill();
-        sim.operator.promoteByHand(db2, true);
+        sim.run(500);
+        if (isByHand) {
+            sim.operator.promoteByHand(db2, true);
+        } else {
+            heliograph("failover orders --candidate db2:3306 --force");
+        }
         expectMaster(db2);
         sim.run(20_000);
 

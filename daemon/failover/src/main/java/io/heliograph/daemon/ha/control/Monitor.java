@@ -589,7 +589,7 @@ final class Monitor {
     }
 
     /**
-     * Whether a round about a failed master shows only that the nodes are late. The diagnosis then stays as it is.
+     * Whether a round about an outage shows only that the nodes are late. The diagnosis then stays as it is.
      *
      * @param view null without a majority
      */
@@ -598,7 +598,7 @@ final class Monitor {
         RegisteredCluster cluster = progress.cluster;
         HostPort master = cluster.master().address();
         if (!context.isAnyNodeOverloaded()
-                || !probes.isMasterDown(cluster)
+                || !(probes.isMasterDown(cluster) || progress.diagnosis.isCritical())
                 || cluster.isDemoting()
                 || progress.hasProposal()) {
             return false;

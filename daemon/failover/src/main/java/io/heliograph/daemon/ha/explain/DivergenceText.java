@@ -28,7 +28,7 @@ public final class DivergenceText {
         return switch (cause) {
             case ERRANT_TRANSACTIONS, ACCEPTED_TRANSACTIONS -> "has had errant transactions";
             case SKIPPED_TRANSACTIONS -> "was seen to lack transactions with its own id, which replication skips";
-            case DUPLICATE_ID -> "may differ from the master despite equal GTIDs, because two servers have had the same id";
+            case DUPLICATE_ID -> "may differ from the master despite equal GTIDs, because two servers had the same id";
             case DIVERGED_DONOR -> "was copied from a server that diverged meanwhile";
             case RESTORED_GROUP -> "was incomplete in the snapshot from which the group was restored";
         };

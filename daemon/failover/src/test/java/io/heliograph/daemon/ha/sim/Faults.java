@@ -102,8 +102,8 @@ final class Faults {
     private final List<Kind> deck = new ArrayList<>();
     private final List<Runnable> passing = new ArrayList<>();
     private final List<Runnable> lasting = new ArrayList<>();
-    /** The server that was drawn for each fault. */
-    private final Map<Runnable, SimServer> servers = new IdentityHashMap<>();
+    /** The servers whose repair ends each fault. A cut link can be repaired from either end. */
+    private final Map<Runnable, List<SimServer>> servers = new IdentityHashMap<>();
 
     private final List<byte[]> backups = new ArrayList<>();
     private boolean isNodeLost;
@@ -154,7 +154,7 @@ final class Faults {
                 undo.run();
             };
             (lasts ? lasting : passing).add(end);
-            servers.put(end, server);
+            servers.put(end, kind == Kind.CUT_REPLICATION ? List.of(server, sim.master()) : List.of(server));
             sim.after(millis, () -> {
                 if (passing.remove(end)) {
                     end.run();
@@ -190,7 +190,7 @@ final class Faults {
     /** Ends the lasting faults of one server, and starts it if a hook has powered it off. */
     void endOn(SimServer server) {
         List<Runnable> own = new ArrayList<>(lasting);
-        own.removeIf(fault -> servers.get(fault) != server);
+        own.removeIf(fault -> !servers.getOrDefault(fault, List.of()).contains(server));
         lasting.removeAll(own);
         end(own);
         start(server);

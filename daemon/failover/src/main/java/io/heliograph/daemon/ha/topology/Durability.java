@@ -26,7 +26,7 @@ public final class Durability {
     /**
      * Whether the published master has restarted, and may have lost commits. The flush settings are those of the
      * process that ended, as the log has recorded them. Truncation is judged by the new process, which has done the
-     * recovery.
+     * recovery. During a switchover, the new process must also flush its commits.
      *
      * @return false if the master is unreachable
      */
@@ -36,8 +36,10 @@ public final class Durability {
         if (!hasRestarted(cluster, view)) {
             return false;
         }
+        // the log can have missed a late change of the settings, and only a failover can report that doubt
+        boolean judgesByNewProcess = !hasRecordedSettings(cluster) || hasRestartedDuringSwitchover(cluster, view);
         return !cluster.roles().master().isDurable()
-                || (!hasRecordedSettings(cluster)
+                || (judgesByNewProcess
                         && new Prerequisites(cluster, view).rulesOut(Prerequisite.Use.RESUMPTION, master))
                 || status.truncatesAfterCrash()
                 || wasWritableAfterLoss(cluster)
@@ -154,9 +156,15 @@ public final class Durability {
                 .withMasterState(its -> its.withDurable(!isAutomatic || status.flushesCommits()));
     }
 
-    /** Records a possible loss, because its evidence can vanish: the master restarts again, or the replica fails. */
+    /**
+     * Records a possible loss, because its evidence can vanish: the master restarts again, or the replica fails. Also
+     * records that a master which awaits its demotion does not flush its commits.
+     */
     public static RoleState withPossibleLoss(RegisteredCluster cluster, RoleState state, ClusterView view) {
-        return cluster.policy().isAutomatic() && mayHaveLostCommits(cluster, view)
+        ProbeResult master = view.get(cluster.master().address());
+        boolean commitsWithoutFlushing =
+                master.writable() && !master.server().flushesCommits() && !hasRestarted(cluster, view);
+        return cluster.policy().isAutomatic() && (commitsWithoutFlushing || mayHaveLostCommits(cluster, view))
                 ? state.withMasterState(its -> its.withDurable(false))
                 : state;
     }

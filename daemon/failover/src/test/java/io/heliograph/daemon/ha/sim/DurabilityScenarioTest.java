@@ -415,4 +415,24 @@ class DurabilityScenarioTest extends Scenario {
         last.setApplierBlocked(false);
         expectMaster(last);
     }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_the_master_stops_flushing_during_a_switchover_and_crashes_then_it_stays_read_only(boolean isPersistent) {
+        startAfterFailover(Setup.semiSync(MARIADB, 4).hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.SUCCEEDS));
+        sim.setup.hook(Hook.PRE_FAILOVER, SimHooks.Behaviour.HANGS);
+        heliograph("switchover orders");
+        sim.run(2_000);
+
+        // only the new process shows a persistent change, and only the old process shows one by SET GLOBAL
+        db2.flushesCommits = false;
+        sim.run(isPersistent ? 0 : 3_000);
+        survivors.forEach(SimServer::kill);
+        survivors.forEach(each -> each.truncate(10));
+        db2.flushesCommits = !isPersistent;
+        survivors.forEach(each -> each.restart(true));
+
+        expectNoWrites();
+        expectForcedFailoverWithUnknownLoss();
+    }
 }

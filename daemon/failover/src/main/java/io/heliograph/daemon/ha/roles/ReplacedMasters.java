@@ -106,6 +106,7 @@ final class ReplacedMasters {
     private static ServerState withoutReplacement(ServerState address) {
         return address.with(Replacement.NONE)
                 .with(Verdict.CONSISTENT)
+                .withId("", "")
                 .with(NoLossProof.UNPROVEN)
                 .withoutRepointing();
     }

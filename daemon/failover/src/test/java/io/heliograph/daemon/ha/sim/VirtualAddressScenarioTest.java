@@ -75,4 +75,19 @@ class VirtualAddressScenarioTest extends Scenario {
         assertThat(RareStates.namesOf(sim.cluster().roles().of(SimServers.VIRTUAL)))
                 .isEmpty();
     }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_the_address_dies_with_the_second_master_then_the_first_master_can_be_promoted(boolean isSemiSync) {
+        startWithVirtualAddress(MARIADB, isSemiSync);
+        heliograph("switchover orders --candidate " + db2.address());
+        expectMaster(db2);
+        sim.servers.reassignVirtualAddress(db2);
+        sim.operator.prefer(db1);
+        sim.run(20_000);
+
+        db2.kill();
+
+        expectMaster(db1);
+    }
 }

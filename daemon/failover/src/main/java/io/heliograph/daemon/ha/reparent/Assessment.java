@@ -175,6 +175,13 @@ public record Assessment(
                 .toList()
                 .forEach(each -> all.addAll(
                         each.kind() == Blocker.Kind.NO_CANDIDATE ? noCandidate(plan.replicas()) : List.of(each)));
+        if (ofPlan.stream().anyMatch(each -> each.kind() == Blocker.Kind.POSSIBLE_DATA_LOSS)
+                && plan.possibleCandidates().isEmpty()) {
+            // a server that is being rebuilt can soon be a better candidate
+            noCandidate(plan.replicas()).stream()
+                    .filter(each -> each.server() != null && cluster.roles().isOutOfService(each.server()))
+                    .forEach(all::add);
+        }
         return all;
     }
 

@@ -254,6 +254,16 @@ public final class Preflight {
         }
     }
 
+    /** The last resort for a server with changed data; empty unless exactly one such server has any transactions. */
+    public Remedy acceptChangedData() {
+        List<Blocker> changed = blockers().stream()
+                .filter(each -> each.kind() == Kind.DATA_CHANGED
+                        && each.server() != null
+                        && !status(each.server()).executed().isEmpty())
+                .toList();
+        return changed.size() == 1 ? changed.get(0).remedy() : Remedy.NONE;
+    }
+
     /** Whether the published master has responded. */
     public boolean isMasterReachable() {
         return view.isReachable(from);

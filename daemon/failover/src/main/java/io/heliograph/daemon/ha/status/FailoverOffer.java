@@ -82,7 +82,7 @@ public final class FailoverOffer {
                         blockers.stream().map(Blocker::remedy), Stream.of(Advice.forceFailover(cluster.alias(), null)))
                 .filter(this::isAccepted)
                 .findFirst()
-                .orElseGet(() -> keepMaster(condition, refused));
+                .orElseGet(() -> keepMaster(condition, refused).or(refused.acceptChangedData()));
         Remedy safe = condition.kind() == Condition.MASTER_READ_ONLY
                 ? first.remedy().or(condition.remedy())
                 : condition.remedy();

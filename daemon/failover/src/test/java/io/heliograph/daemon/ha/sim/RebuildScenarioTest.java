@@ -12,6 +12,7 @@ import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Blocker.Kind;
+import io.heliograph.daemon.ha.model.Readiness;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Tag;
@@ -934,5 +935,36 @@ class RebuildScenarioTest extends Scenario {
                 .filteredOn(each -> each.kind() == Condition.REBUILD_STALLED)
                 .extracting(each -> each.remedy())
                 .containsExactly(Advice.MASTER_FIRST.or(Advice.acceptData("orders", last.address())));
+    }
+
+    @Test
+    void when_the_only_replica_in_service_lags_too_much_then_readiness_also_names_the_rebuild() {
+        start(Setup.asynchronous(MYSQL, 3).rebuild());
+        rebuild(db2);
+        cutFromMaster(last);
+        last.restart(true);
+
+        sim.run(12_000);
+
+        assertThat(((Readiness.Blocked) sim.status().readiness()).blockers())
+                .extracting(Blocker::kind)
+                .contains(Kind.POSSIBLE_DATA_LOSS, Kind.OUT_OF_SERVICE);
+    }
+
+    @Test
+    void when_only_a_copy_that_a_restored_group_does_not_know_remains_then_the_last_resort_accepts_it() {
+        start(Setup.asynchronous(MARIADB, 3).rebuild());
+        byte[] backup = sim.log.backup();
+        rebuild(last);
+        expectErasure(last);
+        sim.operator.restore(backup);
+        sim.run(500);
+        db1.powerOff();
+        sim.run(20_000);
+
+        db2.powerOff();
+
+        sim.run(40_000);
+        assertThat(awaitText(Condition.UNREACHABLE_MASTER, 0)).contains("unsafe accept-data orders db3:3306");
     }
 }

@@ -321,10 +321,7 @@ public record RoleState(long version, Protection protection, MasterState master,
         boolean hadSameId = of(promoted).verdict() instanceof Verdict.Diverged diverged
                 && diverged.cause() == Verdict.Cause.DUPLICATE_ID;
         return withEach(servers.keySet(), its -> underNewMaster(its, old, promoted))
-                .withEach(
-                        hadSameId ? monitored : List.of(),
-                        its -> its.with(new Verdict.Diverged(
-                                Verdict.Cause.DUPLICATE_ID, its.verdict().gtids())))
+                .withEach(hadSameId ? monitored : List.of(), ServerState::withDuplicateId)
                 .with(promoted, its -> ServerState.INITIAL
                         .withId(its.identity().id(), its.identity().acceptedGtids())
                         .withStartsWithAcks(its.startsWithAcks())

@@ -246,6 +246,11 @@ public record ServerState(
                         : new Verdict.Unchecked(gtids));
     }
 
+    /** Diverged by {@link Verdict.Cause#DUPLICATE_ID}. The GTIDs of its verdict stay. */
+    public ServerState withDuplicateId() {
+        return with(new Verdict.Diverged(Verdict.Cause.DUPLICATE_ID, verdict().gtids()));
+    }
+
     /** The notation of GTID sets allows an origin to appear twice. */
     private static String union(String gtids, String others) {
         return gtids.isEmpty() || others.isEmpty() ? gtids + others : gtids + "," + others;

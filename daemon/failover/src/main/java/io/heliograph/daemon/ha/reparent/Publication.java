@@ -60,6 +60,9 @@ final class Publication {
         for (HostPort server : round.view().reachable()) {
             next = server.equals(old) ? next : ReplicaRole.noteProcess(cluster, next, server, round.at(server));
         }
+        if (reparent.isFailover()) {
+            next = Verdicts.withDuplicateIdOf(next, cluster, round.view(), master);
+        }
         next = master.equals(old)
                 ? Verdicts.withResumedMaster(next, master, round.now().millis())
                 : withSharedProofs(withVerdicts(withReplacedMaster(next)));

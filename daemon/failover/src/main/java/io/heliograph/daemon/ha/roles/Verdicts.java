@@ -11,6 +11,7 @@ import io.heliograph.daemon.ha.explain.RebuildText;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.daemon.ha.topology.Durability;
+import io.heliograph.daemon.ha.topology.Prerequisites;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -164,6 +165,24 @@ public final class Verdicts {
     }
 
     // ---- a new master
+
+    /**
+     * Marks the candidate of a failover as diverged if it has the master's id. Otherwise, marks each unreachable server
+     * that has the candidate's id. Once the operator has corrected a duplicate id, no comparison finds the writes that
+     * it has hidden. Call this before {@link RoleState#withMaster}.
+     */
+    public static RoleState withDuplicateIdOf(
+            RoleState state, RegisteredCluster cluster, ClusterView view, HostPort candidate) {
+        Divergence divergence = Divergence.of(cluster, view);
+        if (divergence.differenceOf(candidate).hasIdOfMaster()) {
+            return state.with(candidate, ServerState::withDuplicateId);
+        }
+        RoleState next = state;
+        for (HostPort twin : new Prerequisites(cluster, view).twinsOf(candidate)) {
+            next = view.isReachable(twin) ? next : next.with(twin, ServerState::withDuplicateId);
+        }
+        return next;
+    }
 
     /** A switchover loses nothing, so that every server keeps its verdict. The old master's writes are accepted. */
     public static RoleState afterSwitchover(

@@ -16,7 +16,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides the {@link Verdict} of each MySQL or MariaDB server. No other class does.
+ * Decides the {@link Verdict} of each MySQL or MariaDB server. Only the promotion of a server with a duplicate id
+ * sets a verdict elsewhere.
  *
  * <p>A server is <b>diverged</b> if the Raft log says so, if its donor diverged during its rebuild, or if one of these
  * is true:

@@ -160,23 +160,30 @@ public record Prerequisites(RegisteredCluster cluster, ClusterView view) {
 
     /** Present if another server has the {@code server_id} or {@code server_uuid} of this replica. */
     public Optional<Violation> twinOf(HostPort server) {
+        return twinsOf(server).stream()
+                .findFirst()
+                .map(twin -> new Violation(Prerequisite.UNIQUE_IDENTITY, server, ServerClauses.duplicateId(twin)));
+    }
+
+    /** The other servers that have the id of this replica, or had it when they last responded. */
+    public List<HostPort> twinsOf(HostPort server) {
         ProbeResult replica = view.get(server);
         String id = replica.server().id();
         if (id.isEmpty() || server.equals(master()) || !isMySql()) {
-            return Optional.empty();
+            return List.of();
         }
         Divergence divergence = Divergence.of(cluster, view);
+        List<HostPort> twins = new ArrayList<>();
         for (HostPort other : view.servers().keySet()) {
             // a server without a source may be the unreachable master, at another address
             String otherId = replica.source() == null || cluster.roles().isOutOfService(other)
                     ? view.get(other).server().id()
                     : divergence.idOf(other);
             if (!other.equals(server) && id.equals(otherId)) {
-                return Optional.of(
-                        new Violation(Prerequisite.UNIQUE_IDENTITY, server, ServerClauses.duplicateId(other)));
+                twins.add(other);
             }
         }
-        return Optional.empty();
+        return twins;
     }
 
     // ---- filters of system schemas

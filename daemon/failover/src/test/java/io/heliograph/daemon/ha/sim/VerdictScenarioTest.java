@@ -20,6 +20,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -284,5 +285,41 @@ class VerdictScenarioTest extends Scenario {
 
         assertThat(stateOf(last).verdict().hasUnknownData()).isTrue();
         assertThat(sim.status().readiness()).isNotInstanceOf(Readiness.Ready.class);
+    }
+
+    @Test
+    void when_a_restored_group_promotes_a_replica_with_the_id_of_the_master_then_the_old_master_is_diverged() {
+        start(Setup.asynchronous(MARIADB, 2));
+        sim.operator.restore(sim.log.backup());
+        sim.run(6_000);
+        db2.restartWithIdOf(db1);
+        sim.run(3_000);
+        assertThat(stateOf(db2).isDiverged())
+                .as("a restored group records no verdict")
+                .isFalse();
+
+        forceFailoverToDb2();
+
+        assertThat(stateOf(db1).verdict().hasUnknownData()).isTrue();
+    }
+
+    @Test
+    void when_a_replica_with_the_id_of_a_dead_replica_is_promoted_then_the_dead_replica_is_diverged() {
+        start(Setup.asynchronous(MARIADB, 3));
+        last.kill();
+        db2.restartWithIdOf(last);
+        sim.run(3_000);
+
+        forceFailoverToDb2();
+
+        assertThat(stateOf(last).verdict().hasUnknownData()).isTrue();
+        assertThat(stateOf(db1).isDiverged()).isFalse();
+    }
+
+    private void forceFailoverToDb2() {
+        db1.kill();
+        sim.run(3_000);
+        heliograph("failover orders --candidate db2:3306 --force");
+        expectMaster(db2);
     }
 }

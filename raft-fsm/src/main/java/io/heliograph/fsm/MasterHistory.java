@@ -5,6 +5,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.kv.Revision;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -13,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The last {@value #CAPACITY} master changes of all clusters.
  *
- * <p>Threads: written by the state machine's thread only, read by any.
+ * <p>Threads: written by the state machine's thread only, read by any. {@link #hash} needs the lock of the state
+ * machine.
  */
 public final class MasterHistory {
 
@@ -35,6 +37,9 @@ public final class MasterHistory {
     /** The history with the changes of the log entry that is being applied; null if that has none. */
     private @Nullable List<MasterChange> draft;
 
+    /** The entries of the last {@link #hash}, with their hashes. */
+    private IdentityHashMap<MasterChange, Long> hashes = new IdentityHashMap<>();
+
     /** Returns all, oldest first; immutable. The changes of one log entry share a revision, and appear together. */
     public List<MasterChange> all() {
         return history;
@@ -52,6 +57,19 @@ public final class MasterHistory {
             index = current;
         }
         return current.byAlias().getOrDefault(alias, List.of());
+    }
+
+    /** Returns a hash over the entries and their order. It encodes only those that have changed since the last call. */
+    long hash() {
+        IdentityHashMap<MasterChange, Long> current = new IdentityHashMap<>(history.size());
+        long hash = 0;
+        for (MasterChange change : history) {
+            Long ofChange = hashes.computeIfAbsent(change, Snapshot::hash);
+            current.put(change, ofChange);
+            hash = 31 * hash + ofChange;
+        }
+        hashes = current;
+        return hash;
     }
 
     /** Copies the timeline of a reparent to its entry, if it has changed the master. */
@@ -100,7 +118,8 @@ public final class MasterHistory {
             for (Step step : next.get(i).timeline()) {
                 chars += step.detail().length();
             }
-            if (chars > MAX_TIMELINE_CHARS) {
+            // an entry that stays the same object keeps its cached hash
+            if (chars > MAX_TIMELINE_CHARS && !next.get(i).timeline().isEmpty()) {
                 next.set(i, next.get(i).with(List.of()));
             }
         }

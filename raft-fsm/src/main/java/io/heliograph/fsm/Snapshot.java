@@ -25,6 +25,8 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
             RecordCodec.exact(StoredWriteSet.class, SnapshotProto.WriteSet.getDefaultInstance());
     private static final RecordCodec<RegisteredCluster> CLUSTER =
             RecordCodec.exact(RegisteredCluster.class, SnapshotProto.RegisteredCluster.getDefaultInstance());
+    private static final RecordCodec<MasterChange> CHANGE =
+            RecordCodec.exact(MasterChange.class, SnapshotProto.MasterChange.getDefaultInstance());
 
     record GroupState(
             String name,
@@ -44,7 +46,7 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
             Map<String, Revision> inherited,
             List<KnownStore> stores) {
 
-        static GroupState of(String name, ReplicatedState state) {
+        static GroupState of(String name, ReplicatedState state, List<MasterChange> history) {
             return new GroupState(
                     name,
                     state.group(),
@@ -52,7 +54,7 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
                     state.lastIndex(),
                     state.isRestored(),
                     List.copyOf(state.clusters().waiting()),
-                    state.history().all(),
+                    history,
                     state.tokens(),
                     state.notified(),
                     state.pausedUntil(),
@@ -80,7 +82,7 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
 
     static Snapshot of(String groupName, ReplicatedState state) {
         return new Snapshot(
-                GroupState.of(groupName, state),
+                GroupState.of(groupName, state, state.history().all()),
                 state.desired().all().stream().map(StoredWriteSet::of).toList(),
                 List.copyOf(state.clusters().all()));
     }
@@ -109,13 +111,14 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
     }
 
     /**
-     * Hashes all that a snapshot would contain. The write sets and clusters are many, so their hashes are kept up to
-     * date.
+     * Hashes all that a snapshot would contain. The write sets, clusters and changes of master are many, so each is
+     * hashed only when it has changed.
      */
     static long hash(String groupName, ReplicatedState state) {
+        GroupState withoutHistory = GroupState.of(groupName, state, List.of());
         return hash(ByteBuffer.allocate(4 * Long.BYTES)
                 .putLong(state.level())
-                .putLong(hash(GROUP.encode(GroupState.of(groupName, state))))
+                .putLong(hash(GROUP.encode(withoutHistory)) + state.history().hash())
                 .putLong(state.desired().hash())
                 .putLong(state.clusters().hash())
                 .array());
@@ -127,6 +130,10 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
 
     static long hash(RegisteredCluster cluster) {
         return hash(CLUSTER.encode(cluster));
+    }
+
+    static long hash(MasterChange change) {
+        return hash(CHANGE.encode(change));
     }
 
     private static long hash(byte[] bytes) {

@@ -385,6 +385,7 @@ class StateMachineReparentTest {
             begin(Kind.SWITCHOVER, next);
             promote(reparent().id(), next.toString());
             advance(Phase.REPOINTING, steps);
+            m.machine.digest(); // caches the hashes of entries that will lose their timelines
         }
 
         assertThat(history()).hasSize(30);
@@ -394,6 +395,19 @@ class StateMachineReparentTest {
         Machine other = new Machine();
         other.machine.restore(m.machine.snapshot());
         assertThat(other.machine.state().history().all()).isEqualTo(history());
+        assertThat(other.machine.digest()).isEqualTo(m.machine.digest());
+    }
+
+    @Test
+    void when_only_the_history_differs_then_so_does_the_digest() {
+        runUntil(Kind.MANUAL_FAILOVER, Phase.REPOINTING);
+        ReplicatedState state = m.machine.state();
+        long before = Snapshot.hash("group", state);
+
+        state.history().add(history().get(0).with(List.of()));
+        state.history().flush();
+
+        assertThat(Snapshot.hash("group", state)).isNotEqualTo(before);
     }
 
     @Test

@@ -116,7 +116,7 @@ final class ClusterObserver {
         FailureDetector current = detector(cluster);
         // during an outage, an unproven loss grows, and a node that has never seen the master relies on its peers
         return probes.news(cluster)
-                .filter(news -> news.isSteady()
+                .filter(news -> news.isSteadyAndFresh()
                         || (cluster.policy().isLossless()
                                 && cluster.roles().all(ServerState::hasVanished).isEmpty()
                                 && current.lastWritable() != null))

@@ -33,8 +33,15 @@ final class News {
      * @param number changes with each news
      * @param isSteady false if the reconciler or the detector of promotions may be measuring a time, and so must run
      *     even without news
+     * @param isFresh whether no probe is older than {@link ClusterView#FRESH}. If one is, the detector of promotions
+     *     must run even without news, but the reconciler need not
      */
-    record Version(long number, boolean isSteady) {}
+    record Version(long number, boolean isSteady, boolean isFresh) {
+
+        boolean isSteadyAndFresh() {
+            return isSteady && isFresh;
+        }
+    }
 
     /** What the replicated state says about the cluster. */
     private record Logged(RegisteredCluster cluster, long pausedUntil, long expiryMillis) {}
@@ -43,6 +50,7 @@ final class News {
     private Map<HostPort, ProbeResult> probes = Map.of();
     private @Nullable Moment expiresAt;
     private boolean isSteady;
+    private boolean isFresh;
     private long version;
 
     /**
@@ -60,10 +68,11 @@ final class News {
             version++;
             expiresAt = now.monotonic().plus(MAX_VERSION_AGE);
             isSteady = isSteady(cluster, report);
+            isFresh = cluster.servers().stream().allMatch(server -> isFresh(at(server, report)));
         }
         logged = current;
         probes = report;
-        return new Version(version, isSteady);
+        return new Version(version, isSteady, isFresh);
     }
 
     /**
@@ -127,8 +136,7 @@ final class News {
             boolean isAsRecorded = (recorded.runId().isEmpty() || probe.server().isSameRun(recorded))
                     && probe.server().executed().contains(recorded.position());
             // a failed rebuild is retried after a delay, even on a server that is down
-            return isFresh(probe)
-                    && AutoRebuild.hasNoUnfinishedRebuild(cluster.roles(), server)
+            return AutoRebuild.hasNoUnfinishedRebuild(cluster.roles(), server)
                     && (probe.isDown() || (probe.isReachable() && hasRole && isAsRecorded));
         });
     }

@@ -882,7 +882,7 @@ final class ProbeScheduler implements ClusterController.Probes {
             context.runFor(
                     alias,
                     () -> cluster.difference = cluster.comparison.get(
-                            news(cluster.registered).filter(News.Version::isSteady), () -> compare(cluster)));
+                            news(cluster.registered).filter(News.Version::isSteadyAndFresh), () -> compare(cluster)));
         }
         return Objects.requireNonNull(cluster.difference).isDifferent();
     }

@@ -113,4 +113,15 @@ class NewsTest {
         assertThatThrownBy(() -> memo.get(Optional.of(1), () -> "blocked")).isInstanceOf(AssertionError.class);
         assertThat(memo.get(Optional.of(2), () -> "blocked")).isEqualTo("blocked");
     }
+
+    @Test
+    void when_the_probes_are_late_then_that_is_news_once_and_the_cluster_stays_steady() {
+        News.Version before = start(SimServer.MARIADB);
+        node.environment = call -> null;
+
+        News.Version late = afterWritingFor(12);
+
+        assertThat(late).isEqualTo(new News.Version(before.number() + 1, true, false));
+        assertThat(afterWritingFor(12)).isEqualTo(late);
+    }
 }

@@ -67,6 +67,9 @@ public final class Controller {
 
     /** A status is checked after each probe, call and round of its cluster, and at least this often. */
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(10);
+    /** For the {@link WorkQueue}, a node counts as delayed for this long after its last delay. */
+    private static final Duration RECENT_DELAY = Duration.ofSeconds(2);
+
     /** Between two attempts of a leader without a login to transfer its leadership. */
     private static final Duration TRANSFER_INTERVAL = Duration.ofSeconds(10);
 
@@ -198,7 +201,7 @@ public final class Controller {
         if (nextDeadline != null && context.hasCome(nextDeadline)) {
             runDeadlines();
         }
-        context.work().run(context.waitingFailovers() > 0, this::runTask);
+        context.work().run(context.waitingFailovers() > 0, context.wasDelayedWithin(RECENT_DELAY), this::runTask);
         Moment next = earlier(monitor.advance(), clusters.isEmpty() ? null : tickAt);
         next = earlier(earlier(next, nextDeadline), hasStateChanged ? scanAt : null);
         if (next != null && !next.equals(wakeAt)) {

@@ -32,6 +32,9 @@ final class WorkQueue {
     /** While failovers wait, the share of routine work is divided by this. */
     private static final int ROUTINE_DIVISOR_DURING_FAILOVERS = 32;
 
+    /** Above zero, so that a node which is otherwise idle keeps probing. */
+    private static final int CHECK_LOAD_WHILE_DELAYED = 3;
+
     /** The load of a barrier or a commit, which is that of the reads that follow it. */
     static final int ROUND_LOAD = 6;
 
@@ -112,11 +115,12 @@ final class WorkQueue {
      * Passes the tasks that may start now to the runner.
      *
      * @param failoversWait if so, routine work gets only a fraction of its share, even if there is room
+     * @param isDelayed see {@link Context#wasDelayedWithin}. While failovers wait, such a node starts fewer checks
      */
-    void run(boolean failoversWait, Consumer<Task> runner) {
+    void run(boolean failoversWait, boolean isDelayed, Consumer<Task> runner) {
         int routineLeft = ROUTINE_TASKS_PER_STEP;
         while (!isFull() && !laneOf.isEmpty()) {
-            Lane lane = next(routineLeft > 0, failoversWait);
+            Lane lane = next(routineLeft > 0, failoversWait, isDelayed);
             if (lane == null) {
                 return;
             }
@@ -134,14 +138,14 @@ final class WorkQueue {
     }
 
     /** The least urgent lane that has its turn, or else the most urgent one; null if no task may start. */
-    private @Nullable Lane next(boolean allowsRoutine, boolean failoversWait) {
+    private @Nullable Lane next(boolean allowsRoutine, boolean failoversWait, boolean isDelayed) {
         Lane chosen = null;
         for (Lane lane : lanes.values()) {
             boolean isRoutine = lane.priority.yieldsToFailovers();
             if (!lane.tasks.isEmpty()
                     && (allowsRoutine || !isRoutine)
                     && (lane.nextTurnAtLoad <= totalLoad
-                            || (chosen == null && (!failoversWait || fitsBesideFailovers(lane.priority))))) {
+                            || (chosen == null && (!failoversWait || fitsBesideFailovers(lane.priority, isDelayed))))) {
                 chosen = lane;
             }
         }
@@ -149,10 +153,10 @@ final class WorkQueue {
     }
 
     /** Each call in flight prolongs each step of a failover, so the checks leave most of the capacity free. */
-    private boolean fitsBesideFailovers(Priority priority) {
+    private boolean fitsBesideFailovers(Priority priority, boolean isDelayed) {
         return switch (priority) {
             case RUNNING, DUE -> true;
-            case MASTER_CHECK, REPLICA_CHECK -> load < capacity / 4;
+            case MASTER_CHECK, REPLICA_CHECK -> load < (isDelayed ? CHECK_LOAD_WHILE_DELAYED : capacity / 4);
             case RECONCILING, ROUTINE -> false;
         };
     }

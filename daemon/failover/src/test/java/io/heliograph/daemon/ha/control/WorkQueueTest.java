@@ -25,6 +25,7 @@ class WorkQueueTest {
     private final WorkQueue queue = new WorkQueue();
     private final List<Priority> started = new ArrayList<>();
     private long completed;
+    private boolean isDelayed;
 
     private void submit(Object key, Priority priority) {
         queue.submit(key, priority, "orders", () -> {
@@ -38,7 +39,7 @@ class WorkQueueTest {
     }
 
     private void run(boolean failoversWait) {
-        queue.run(failoversWait, task -> task.action().run());
+        queue.run(failoversWait, isDelayed, task -> task.action().run());
     }
 
     private void complete(int calls, boolean failoversWait) {
@@ -123,5 +124,29 @@ class WorkQueueTest {
         run(false);
 
         assertThat(started).isEmpty();
+    }
+
+    @Test
+    void when_failovers_wait_for_a_delayed_node_then_checks_get_only_their_share_until_it_has_caught_up() {
+        submitMany(40, Priority.MASTER_CHECK);
+        submitMany(16, Priority.DUE);
+
+        isDelayed = true;
+        run(true);
+        assertThat(Collections.frequency(started, Priority.MASTER_CHECK)).isEqualTo(2);
+
+        isDelayed = false;
+        run(true);
+        assertThat(started).hasSize(WorkQueue.MAX_CAPACITY / 4);
+    }
+
+    @Test
+    void when_a_delayed_node_has_no_urgent_work_then_its_checks_go_on() {
+        submitMany(40, Priority.REPLICA_CHECK);
+        isDelayed = true;
+
+        complete(40, true);
+
+        assertThat(started).hasSize(40);
     }
 }

@@ -3,6 +3,7 @@ package io.heliograph.daemon.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.daemon.http.Client.Reply;
+import org.eclipse.jetty.io.ByteBufferPool;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -228,5 +229,11 @@ class BadRequestTest {
     @Test
     void when_the_request_line_is_too_long_then_it_is_414() throws Exception {
         assertThat(node.client.raw("GET /v1/node?" + "x".repeat(20_000))).startsWith("HTTP/1.1 414 ");
+    }
+
+    /** With a pool, a malformed request rarely corrupts that of another connection. No test can force that race. */
+    @Test
+    void when_the_server_runs_then_its_connections_share_no_buffers() {
+        assertThat(node).extracting("server.server.byteBufferPool").isSameAs(ByteBufferPool.NON_POOLING);
     }
 }

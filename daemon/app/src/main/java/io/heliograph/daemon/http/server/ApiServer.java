@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
+import org.eclipse.jetty.io.ByteBufferPool;
 import org.eclipse.jetty.server.HttpConfiguration;
 import org.eclipse.jetty.server.HttpConnectionFactory;
 import org.eclipse.jetty.server.NetworkConnectionLimit;
@@ -70,7 +71,9 @@ public final class ApiServer implements AutoCloseable {
         QueuedThreadPool threads = new QueuedThreadPool(MAX_THREADS, 4);
         threads.setName("http");
         threads.setDaemon(true);
-        Server server = new Server(threads);
+        // After a malformed request, Jetty 12.1 can still read into a buffer that another of its threads has released.
+        // A pool would give that buffer to the next connection, whose request would then be corrupted.
+        Server server = new Server(threads, null, ByteBufferPool.NON_POOLING);
         ServerConnector connector = connector(server, settings);
         LargeResponseLimiter largeResponses = new LargeResponseLimiter(timeouts.largeResponse());
         SlowClientMonitor slowClients = new SlowClientMonitor(
@@ -99,6 +102,9 @@ public final class ApiServer implements AutoCloseable {
     private static ServerConnector connector(Server server, Configuration.Http settings) throws IOException {
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);
+        // direct buffers are too expensive without a pool
+        http.setUseInputDirectByteBuffers(false);
+        http.setUseOutputDirectByteBuffers(false);
         http.setUriCompliance(OrchestratorRequests.COMPLIANCE);
         http.setRequestHeaderSize(MAX_HEADER_BYTES);
         Configuration.HttpTls tls = settings.tls();

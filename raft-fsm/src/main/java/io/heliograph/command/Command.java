@@ -58,6 +58,7 @@ public sealed interface Command {
         ABORT_REBUILD(AbortRebuild.class),
         RECORD_STORES(RecordStores.class),
         FORGET_STORES(ForgetStores.class),
+        SET_REPLICAS(SetReplicas.class),
         BATCH(Batch.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
@@ -149,6 +150,20 @@ public sealed interface Command {
     record SetKnown(String alias, long revision, List<KnownServer> known) implements Command {
         public SetKnown {
             known = List.copyOf(known);
+        }
+    }
+
+    /**
+     * Publishes the replicas that serve reads. Changes nothing unless the cluster publishes its replicas.
+     *
+     * @param revision revision of the cluster that this is based on; with another one, nothing changes
+     * @param prefix prefix of the list's key, from the configuration of the proposing node
+     * @param replicas may be empty; the master and unmonitored servers are left out
+     */
+    record SetReplicas(String alias, long revision, String prefix, List<HostPort> replicas) implements Command {
+        public SetReplicas {
+            checkPrefix(prefix);
+            replicas = Monitoring.sorted(replicas);
         }
     }
 
@@ -510,6 +525,7 @@ public sealed interface Command {
                         case ADD_CLUSTER -> ((AddCluster) command).command().alias();
                         case DECLARE_CLUSTER -> ((DeclareCluster) command).alias();
                         case CONFIGURE_CLUSTER -> ((ConfigureCluster) command).alias();
+                        case SET_REPLICAS -> ((SetReplicas) command).alias();
                         case SET_KNOWN -> ((SetKnown) command).alias();
                         case SET_DETECTED_MASTER -> ((SetDetectedMaster) command)
                                 .command()

@@ -15,6 +15,7 @@ import java.util.TreeSet;
  * @param lastReplicas servers whose promotion by another tool is accepted, because they replicated from the master when
  *     it was last healthy; sorted
  * @param known identity and position of the master and the last replicas; sorted
+ * @param maxReplicaLagMillis the highest lag of a replica in the published list; 0 if the cluster publishes no list
  */
 public record Monitoring(
         Kind kind,
@@ -22,7 +23,8 @@ public record Monitoring(
         Placement placement,
         List<HostPort> lastReplicas,
         List<KnownServer> known,
-        RoleState roles) {
+        RoleState roles,
+        long maxReplicaLagMillis) {
 
     /** Largest number of servers of one cluster. */
     public static final int MAX_SERVERS = 50;
@@ -51,7 +53,7 @@ public record Monitoring(
     }
 
     public Monitoring(Kind kind, List<HostPort> servers, List<HostPort> lastReplicas, List<KnownServer> known) {
-        this(kind, servers, Placement.NONE, lastReplicas, known, RoleState.NONE);
+        this(kind, servers, Placement.NONE, lastReplicas, known, RoleState.NONE, 0);
     }
 
     public Monitoring(Kind kind, List<HostPort> servers, List<HostPort> lastReplicas) {
@@ -77,11 +79,11 @@ public record Monitoring(
     }
 
     public Monitoring withKnown(List<HostPort> nextLastReplicas, List<KnownServer> nextKnown) {
-        return new Monitoring(kind, servers, placement, nextLastReplicas, nextKnown, roles);
+        return new Monitoring(kind, servers, placement, nextLastReplicas, nextKnown, roles, maxReplicaLagMillis);
     }
 
     public Monitoring withRoles(RoleState next) {
-        return new Monitoring(kind, servers, placement, lastReplicas, known, next);
+        return new Monitoring(kind, servers, placement, lastReplicas, known, next, maxReplicaLagMillis);
     }
 
     /** Drops the last replicas and all identities, which belong to the previous master. */

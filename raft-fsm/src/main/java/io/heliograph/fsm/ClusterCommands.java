@@ -74,10 +74,18 @@ final class ClusterCommands {
         }
         RegisteredCluster configured = next == null ? cluster.withMonitoring(null) : configured(cluster, next);
         now.clusters().put(configured);
+        pruneReplicaList(now, index, cluster);
         // without monitoring, nothing else would publish a withdrawn master again
         return next == null && configured.isWithdrawn()
                 ? publisher.republish(now, index, configured)
                 : new Done(cluster.revision(), true, List.of());
+    }
+
+    private void pruneReplicaList(ReplicatedState now, long index, RegisteredCluster cluster) {
+        List<String> heads = ReplicaCommands.prune(now, Revision.of(now.epoch(), index), cluster.alias());
+        if (!heads.isEmpty()) {
+            publisher.announce(heads);
+        }
     }
 
     private static RegisteredCluster configured(RegisteredCluster cluster, ClusterSettings settings) {
@@ -104,7 +112,8 @@ final class ClusterCommands {
                         .flatMap(each -> each.known().stream())
                         .filter(each -> servers.contains(each.server()))
                         .toList(),
-                cluster.roles());
+                cluster.roles(),
+                settings.maxReplicaLagMillis());
     }
 
     /** When lossless automatic failover is turned on, any of its replicas may already send ACKs. */
@@ -184,6 +193,7 @@ final class ClusterCommands {
             Publisher.publish(now, cluster.withRevision(revision), command.decidedAt(), heads);
         }
         now.clusters().remove(command.from());
+        pruneReplicaList(now, index, cluster);
         Tenure takeover = Publisher.tenureOfNewAlias(
                 now, command.prefix() + "/" + command.to(), cluster.master().address(), revision, command.decidedAt());
         WriteSet set = Publisher.publish(
@@ -203,11 +213,13 @@ final class ClusterCommands {
         // its keys stay as they are from now on
         Done done = now.isBlank(cluster) ? publisher.republish(now, index, cluster) : withoutKeys(true);
         now.clusters().remove(cluster.alias());
+        pruneReplicaList(now, index, cluster);
         return done;
     }
 
     private Done deleteCluster(ReplicatedState now, long index, RegisteredCluster cluster) {
         now.clusters().remove(cluster.alias());
+        pruneReplicaList(now, index, cluster);
         return now.desired()
                 .owning(cluster.head())
                 .map(set -> publisher.delete(now, index, set))

@@ -58,8 +58,7 @@ public final class ClusterRegistry {
 
     /** Returns the cluster with this head key. */
     public Optional<RegisteredCluster> ofHead(String head) {
-        return get(head.substring(head.lastIndexOf('/') + 1))
-                .filter(cluster -> cluster.head().equals(head));
+        return get(DesiredState.aliasIn(head)).filter(cluster -> cluster.head().equals(head));
     }
 
     /**

@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
@@ -47,6 +48,12 @@ public final class DesiredState {
      */
     volatile long snapshotEpoch;
 
+    /** See {@link #isReplicaList}. The state machine adds a head before its write set. */
+    final NavigableSet<String> replicaLists = new ConcurrentSkipListSet<>();
+
+    /** The head of each replica list that is not deleted, by alias. */
+    private final Map<String, String> replicaListByAlias = new ConcurrentHashMap<>();
+
     DesiredState(ClusterRegistry clusters) {
         this.clusters = clusters;
     }
@@ -54,6 +61,31 @@ public final class DesiredState {
     /** Whether this is the head key of a registered cluster; false for plain entries, too. */
     public boolean isOfCluster(String head) {
         return clusters.ofHead(head).isPresent();
+    }
+
+    /** Whether the write set with this head sets or deletes a cluster's replica list. */
+    public boolean isReplicaList(String head) {
+        return replicaLists.contains(head);
+    }
+
+    /** Returns the published list of a cluster's replicas; empty if it has none, or none yet. */
+    public Optional<ReplicaList> replicaList(String alias) {
+        return Optional.ofNullable(replicaListByAlias.get(alias))
+                .flatMap(this::get)
+                .filter(set -> isReplicaList(set.head()))
+                .map(ReplicaList::of);
+    }
+
+    /** Returns the alias in the head of a master or of a replica list. */
+    static String aliasIn(String head) {
+        return head.substring(head.lastIndexOf('/') + 1);
+    }
+
+    /** Call before a head is used for something else. */
+    void unmarkReplicaList(String head) {
+        if (replicaLists.remove(head)) {
+            replicaListByAlias.remove(aliasIn(head), head);
+        }
     }
 
     /**
@@ -201,7 +233,15 @@ public final class DesiredState {
     /** Replaces the write set with the same head atomically, and returns it. */
     private @Nullable WriteSet add(WriteSet set, List<String> changed) {
         set.keys().forEach(key -> headOfKey.put(key, set.head()));
+        if (set.entries().size() > 1) {
+            unmarkReplicaList(set.head());
+        } else if (set.isDeletion()) {
+            replicaListByAlias.remove(aliasIn(set.head()), set.head());
+        }
         WriteSet replaced = sets.put(set.head(), set);
+        if (!set.isDeletion() && isReplicaList(set.head())) {
+            replicaListByAlias.put(aliasIn(set.head()), set.head());
+        }
         changed.add(set.head());
         entered(set);
         if (replaced != null) {
@@ -223,6 +263,7 @@ public final class DesiredState {
         WriteSet removed = sets.remove(head);
         if (removed != null) {
             left(removed);
+            unmarkReplicaList(head);
             removed.keys().forEach(headOfKey::remove);
             deletions.remove(removed);
         }

@@ -69,6 +69,7 @@ final class GroupCommands {
         next.markRestored();
         next.setGroup(group);
         next.raiseLevel(old.level());
+        next.desired().replicaLists.addAll(old.desired().replicaLists);
         old.desired().all().forEach(next.desired()::put);
         next.desired().snapshotEpoch = old.desired().keepsNewerMasters() ? old.desired().snapshotEpoch : old.epoch();
         boolean hasAutomatic =

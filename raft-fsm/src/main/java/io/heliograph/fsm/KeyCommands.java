@@ -21,6 +21,9 @@ final class KeyCommands {
     CommandResult putEntry(ReplicatedState now, long index, PutEntry command) {
         Entry entry = command.entry();
         Optional<WriteSet> owner = now.desired().owning(entry.key());
+        if (owner.isPresent() && now.desired().isReplicaList(entry.key())) {
+            return new Refused.KeyOfReplicaList(entry.key());
+        }
         if (owner.isPresent() && owner.get().entries().size() > 1) {
             return new Refused.PartialWrite(entry.key(), owner.get().head());
         }
@@ -28,6 +31,7 @@ final class KeyCommands {
             return new Done(owner.get().revision(), false, List.of(entry));
         }
         Revision revision = Revision.of(now.epoch(), index);
+        now.desired().unmarkReplicaList(entry.key());
         publisher.announce(now.desired().put(new WriteSet(revision, List.of(entry))));
         return new Done(revision, true, List.of(entry));
     }
@@ -42,6 +46,9 @@ final class KeyCommands {
         Optional<WriteSet> owner = now.desired().owning(key);
         if (owner.isEmpty()) {
             return new Refused.UnknownKey(key);
+        }
+        if (now.desired().isReplicaList(key)) {
+            return new Refused.KeyOfReplicaList(key);
         }
         String head = owner.get().head();
         Optional<RegisteredCluster> cluster = now.clusters().ofHead(head);

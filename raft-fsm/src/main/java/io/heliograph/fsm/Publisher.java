@@ -130,6 +130,10 @@ final class Publisher {
                             0));
         }
         publishedHeads.addAll(heads);
+        // an inherited revision can be older than the list's. The leader of a restored group publishes each list again
+        if (inherited == null) {
+            publishedHeads.addAll(ReplicaCommands.prune(now, revision, command.alias()));
+        }
         if (isChange) {
             masterChanges.add(revision.index());
         }

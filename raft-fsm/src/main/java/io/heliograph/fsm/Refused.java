@@ -180,6 +180,20 @@ public sealed interface Refused extends CommandResult {
         }
     }
 
+    /** The key to set or delete is a {@link ReplicaList}. */
+    record KeyOfReplicaList(String key) implements Refused {
+        @Override
+        public Reason reason() {
+            return Reason.KEY_IN_USE;
+        }
+
+        @Override
+        public String message() {
+            return "key '" + key + "' is a replica list, which Heliograph maintains; to delete it, run heliograph"
+                    + " cluster configure " + DesiredState.aliasIn(key) + " --no-publish-replicas";
+        }
+    }
+
     /** The key to set is only a part of a write set. */
     record PartialWrite(String key, String head) implements Refused {
         @Override

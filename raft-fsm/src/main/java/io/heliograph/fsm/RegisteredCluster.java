@@ -67,7 +67,14 @@ public record RegisteredCluster(
 
     /** Returns what the operator has configured; empty for an unmonitored cluster. */
     public Optional<ClusterSettings> settings() {
-        return monitoring().map(each -> new ClusterSettings(each.kind(), each.servers(), policy(), each.placement()));
+        return monitoring()
+                .map(each -> new ClusterSettings(
+                        each.kind(), each.servers(), policy(), each.placement(), each.maxReplicaLagMillis()));
+    }
+
+    /** Whether the stores get a list of the replicas that serve reads. */
+    public boolean publishesReplicas() {
+        return monitoringOrNull != null && monitoringOrNull.maxReplicaLagMillis() > 0;
     }
 
     /** Returns the head key of its write set. */

@@ -44,7 +44,8 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
             RecentFailovers recentFailovers,
             long snapshotEpoch,
             Map<String, Revision> inherited,
-            List<KnownStore> stores) {
+            List<KnownStore> stores,
+            List<String> replicaLists) {
 
         static GroupState of(String name, ReplicatedState state, List<MasterChange> history) {
             return new GroupState(
@@ -63,7 +64,8 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
                     state.recentFailovers(),
                     state.desired().snapshotEpoch,
                     state.desired().inherited,
-                    state.stores().all());
+                    state.stores().all(),
+                    List.copyOf(state.desired().replicaLists));
         }
     }
 
@@ -95,6 +97,7 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
         }
         state.setGroup(group.number);
         state.raiseLevel(level);
+        state.desired().replicaLists.addAll(group.replicaLists);
         writeSets.forEach(set -> state.desired().put(set.toWriteSet()));
         clusters.forEach(state.clusters()::put);
         group.waitingAliases.forEach(state.clusters()::declare);

@@ -96,6 +96,7 @@ public final class StateMachine {
     private final MasterCommands masters;
     private final ClusterCommands clusters;
     private final ReparentCommands reparents;
+    private final ReplicaCommands replicas;
     private final KeyCommands keys;
     private final GroupCommands groups;
     private final List<Runnable> changeListeners = new CopyOnWriteArrayList<>();
@@ -126,6 +127,7 @@ public final class StateMachine {
         this.masters = new MasterCommands(publisher);
         this.clusters = new ClusterCommands(publisher);
         this.reparents = new ReparentCommands(publisher);
+        this.replicas = new ReplicaCommands(publisher);
         this.keys = new KeyCommands(publisher);
         this.groups = new GroupCommands(publisher, highestLevel);
     }
@@ -198,6 +200,7 @@ public final class StateMachine {
             case ADD_CLUSTER -> clusters.addCluster(now, index, (AddCluster) command);
             case DECLARE_CLUSTER -> withoutKeys(now.clusters().declare(((DeclareCluster) command).alias()));
             case CONFIGURE_CLUSTER -> clusters.configure(now, index, (ConfigureCluster) command);
+            case SET_REPLICAS -> replicas.setReplicas(now, index, (Command.SetReplicas) command);
             case SET_KNOWN -> ServerCommands.setKnown(now, (SetKnown) command);
             case SET_DETECTED_MASTER -> masters.setDetectedMaster(now, index, (SetDetectedMaster) command);
             case KEEP_MASTER -> masters.keepMaster(now, index, (KeepMaster) command);

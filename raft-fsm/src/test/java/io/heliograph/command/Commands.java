@@ -191,6 +191,8 @@ final class Commands {
         examples.add(new Command.Batch(
                 List.of(new Command.DeclareCluster("users"), new WithdrawMaster("orders", 7, 9, true))));
         examples.add(new Attributed("alice, token", new RemoveCluster("orders")));
+        examples.add(new Command.SetReplicas(
+                "orders", 1_099_511_627_778L, "mysql/replicas", List.of(IPV4.address(), IPV6.address())));
         return examples;
     }
 
@@ -379,6 +381,9 @@ final class Commands {
                 Combinators.combine(setMasters(), settings).as(AddCluster::new),
                 ConfigureCluster.class,
                 Combinators.combine(names(), addresses(), settings, settings).as(ConfigureCluster::new),
+                Command.SetReplicas.class,
+                Combinators.combine(names(), Arbitraries.longs(), Arbitraries.just("mysql/replicas"), servers)
+                        .as(Command.SetReplicas::new),
                 SetKnown.class,
                 Combinators.combine(names(), Arbitraries.longs(), addresses(), Arbitraries.integers())
                         .as((alias, revision, server, timeline) -> new SetKnown(

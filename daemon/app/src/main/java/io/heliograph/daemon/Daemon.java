@@ -205,6 +205,7 @@ public final class Daemon implements AutoCloseable {
                         (alias, other) -> logins.get().areSame(alias, other),
                         databases.interval(),
                         databases.blankAfter(),
+                        configuration.kv().replicaPrefix(),
                         hookPrograms(configuration.hooks()),
                         alias -> saveVariables(configuration, logins.get(), alias),
                         configuration.hooks().timeout(),
@@ -221,7 +222,7 @@ public final class Daemon implements AutoCloseable {
                 delivery,
                 recorder,
                 delivery::isOpen,
-                () -> warnings(newer, check, notifier, writes, controller));
+                () -> warnings(delivery, newer, check, notifier, writes, controller));
         registerMetrics(node, controller, metrics);
         metrics.watchRejectedLogins(authenticator::rejectedLogins);
         FileReload reload = new FileReload(loader, configuration, stores, snapshots::delay, logging::apply, next -> {
@@ -407,9 +408,15 @@ public final class Daemon implements AutoCloseable {
     }
 
     private static List<ActiveCondition> warnings(
-            NewerMasters newer, SelfCheck check, Notifier notifier, WriteService writes, LiveController controller) {
+            Delivery delivery,
+            NewerMasters newer,
+            SelfCheck check,
+            Notifier notifier,
+            WriteService writes,
+            LiveController controller) {
 
         return Stream.of(
+                        delivery.replicaListWarnings().stream(),
                         newer.warnings().stream(),
                         check.warnings().stream(),
                         controller.overload().stream(),

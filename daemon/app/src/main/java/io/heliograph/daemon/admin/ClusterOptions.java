@@ -45,7 +45,9 @@ public record ClusterOptions(
         @Nullable String cooldown,
         @Nullable List<HostPort> noPromote,
         @Nullable List<HostPort> prefer,
-        @Nullable Boolean sameDcOnly) {
+        @Nullable Boolean sameDcOnly,
+        @Nullable Boolean publishReplicas,
+        @Nullable String maxReplicaLag) {
 
     static final ClusterOptions NONE = ofServers(null, null);
 
@@ -60,11 +62,15 @@ public record ClusterOptions(
     private static final Duration MAX_FAILOVER_DELAY = Duration.ofMinutes(10);
     private static final Duration MAX_COOLDOWN = Duration.ofDays(30);
 
+    private static final long DEFAULT_REPLICA_LAG_MILLIS = 10_000;
+    private static final long MIN_REPLICA_LAG_MILLIS = 1_000;
+    private static final Duration MAX_REPLICA_LAG = Duration.ofDays(1);
     private static final Pattern DATA_CENTRE = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,62}");
 
     /** Only the options that describe the servers. */
     static ClusterOptions ofServers(@Nullable String kind, @Nullable Map<HostPort, @Nullable String> dataCentres) {
-        return new ClusterOptions(kind, dataCentres, null, null, null, null, null, null, null, null, null, null, null);
+        return new ClusterOptions(
+                kind, dataCentres, null, null, null, null, null, null, null, null, null, null, null, null, null);
     }
 
     /** Every option, also those that have their default. */
@@ -87,7 +93,10 @@ public record ClusterOptions(
                 cooldownText(policy.timing()),
                 policy.noPromote(),
                 settings.placement().preferred(),
-                settings.placement().isSameDcOnly());
+                settings.placement().isSameDcOnly(),
+                settings.publishesReplicas(),
+                Durations.shortText(
+                        settings.publishesReplicas() ? settings.maxReplicaLagMillis() : DEFAULT_REPLICA_LAG_MILLIS));
     }
 
     static ClusterOptions withoutDefaults(ClusterSettings settings) {
@@ -106,7 +115,9 @@ public record ClusterOptions(
                 unlessEqual(all.cooldown(), defaults.cooldown()),
                 unlessEqual(all.noPromote(), defaults.noPromote()),
                 unlessEqual(all.prefer(), defaults.prefer()),
-                unlessEqual(all.sameDcOnly(), defaults.sameDcOnly()));
+                unlessEqual(all.sameDcOnly(), defaults.sameDcOnly()),
+                unlessEqual(all.publishReplicas(), defaults.publishReplicas()),
+                unlessEqual(all.maxReplicaLag(), defaults.maxReplicaLag()));
     }
 
     private static <T> @Nullable T unlessEqual(@Nullable T value, @Nullable T byDefault) {
@@ -151,7 +162,25 @@ public record ClusterOptions(
                     "--auto-rebuild cannot be combined with a maximum data loss, because it would erase acknowledged writes; add --no-auto-rebuild or --max-data-loss none");
         }
         Placement placement = placement(current == null ? Placement.NONE : current.placement(), servers, policy);
-        return Decision.of(new ClusterSettings(nextKind, servers, policy, placement));
+        return Decision.of(new ClusterSettings(
+                nextKind,
+                servers,
+                policy,
+                placement,
+                maxReplicaLagMillis(current == null ? 0 : current.maxReplicaLagMillis())));
+    }
+
+    /** See {@link Monitoring#maxReplicaLagMillis}. */
+    private long maxReplicaLagMillis(long current) {
+        Optional<Long> given = millis(
+                "maxReplicaLag", maxReplicaLag, DEFAULT_REPLICA_LAG_MILLIS, MIN_REPLICA_LAG_MILLIS, MAX_REPLICA_LAG);
+        if (requireNonNullElse(publishReplicas, current > 0)) {
+            return given.orElse(current > 0 ? current : DEFAULT_REPLICA_LAG_MILLIS);
+        }
+        if (given.isPresent() && publishReplicas == null) {
+            throw new InvalidField("maxReplicaLag", "applies only to a published list; turn publish-replicas on");
+        }
+        return 0;
     }
 
     private FailoverPolicy policy(FailoverPolicy current, List<HostPort> servers) {

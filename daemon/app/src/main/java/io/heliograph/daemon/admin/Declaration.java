@@ -83,7 +83,8 @@ public record Declaration(@Nullable List<HostPort> servers, @JsonUnwrapped Clust
                         declared.placement(),
                         List.of(),
                         List.of(),
-                        RoleState.NONE),
+                        RoleState.NONE,
+                        declared.maxReplicaLagMillis()),
                 new FailoverPolicy(
                         FailoverPolicy.Mode.MANUAL,
                         FailoverPolicy.AckWait.NONE,

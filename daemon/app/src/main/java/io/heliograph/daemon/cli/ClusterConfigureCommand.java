@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "configure",
         description = {
-            "Change the monitored servers or the failover settings of a cluster.",
+            "Change the monitored servers or the settings of a cluster.",
             "Settings that you do not name keep their values, and a running cooldown continues."
                     + " Repeat an option to name several servers."
         },
@@ -148,6 +148,21 @@ final class ClusterConfigureCommand extends WriteCommand {
     Boolean sameDcOnly;
 
     @Option(
+            names = "--publish-replicas",
+            negatable = true,
+            description = "Publish the replicas that may serve reads, by default in the key mysql/replicas/ALIAS."
+                    + " It is off by default. Turning it off deletes the key, and resets --max-replica-lag.")
+    @Nullable
+    Boolean publishReplicas;
+
+    @Option(
+            names = "--max-replica-lag",
+            paramLabel = "TIME|default",
+            description = "How far a replica may lag before it leaves the published list, from 1s to 1d. Default: 10s.")
+    @Nullable
+    String maxReplicaLag;
+
+    @Option(
             names = "--force",
             description = "Override the checks whose error message offers --force. This turns automatic failover"
                     + " on despite ignorable blockers. It also removes a replica that may still send semi-sync"
@@ -177,7 +192,9 @@ final class ClusterConfigureCommand extends WriteCommand {
                 .put("cooldown", RequestBody.NONE.equals(cooldown) ? "0s" : cooldown)
                 .replacement("noPromote", noPromote)
                 .replacement("prefer", prefer)
-                .put("sameDcOnly", sameDcOnly);
+                .put("sameDcOnly", sameDcOnly)
+                .put("publishReplicas", publishReplicas)
+                .put("maxReplicaLag", maxReplicaLag);
         if (body.text().equals("{}")) {
             throw CliException.usage("no setting given; see heliograph cluster configure --help");
         }

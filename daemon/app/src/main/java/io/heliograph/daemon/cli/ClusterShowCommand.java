@@ -50,6 +50,7 @@ final class ClusterShowCommand extends ClientCommand {
             printOperation(topology);
             topology.path("rebuilds").forEach(this::printRebuild);
             printCandidates(topology);
+            topology.path("servers").forEach(this::printReadBlocker);
             printServers(new ReplicationTree(topology));
         }
         return ExitCodes.DONE;
@@ -92,6 +93,13 @@ final class ClusterShowCommand extends ClientCommand {
         }
         printLine("candidates: " + (eligible.isEmpty() ? "none" : String.join(", ", eligible)));
         blocked.forEach(this::printLine);
+    }
+
+    private void printReadBlocker(JsonNode server) {
+        String blocker = server.path("readBlocker").asText();
+        if (!blocker.isEmpty()) {
+            printLine("no reads on " + server.path("server").asText() + ": " + blocker);
+        }
     }
 
     private void printServers(ReplicationTree tree) {

@@ -70,6 +70,10 @@ final class ClusterText {
         if (monitoring.path("sameDcOnly").asBoolean()) {
             lines.add("same data centre only: on");
         }
+        if (monitoring.path("publishReplicas").asBoolean()) {
+            lines.add("replica list: published, maximum lag "
+                    + monitoring.path("maxReplicaLag").asText());
+        }
         for (JsonNode maintenance : monitoring.path("maintenance")) {
             String reason = maintenance.path("reason").asText("");
             lines.add(until("maintenance: " + maintenance.path("server").asText(), maintenance.path("until"))

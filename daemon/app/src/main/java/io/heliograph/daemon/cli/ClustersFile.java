@@ -123,7 +123,7 @@ final class ClustersFile {
                             ApiClient.object().put(field, text),
                             message -> block.problem(key(field), message)));
         }
-        for (String field : List.of("autoFailover", "autoRebuild", "strict", "sameDcOnly")) {
+        for (String field : List.of("autoFailover", "autoRebuild", "strict", "sameDcOnly", "publishReplicas")) {
             block.choice(key(field), List.of("true", "false"))
                     .filter(text -> hasServers)
                     .ifPresent(text -> merge(
@@ -131,6 +131,13 @@ final class ClustersFile {
                             ApiClient.object().put(field, text.equals("true")),
                             message -> block.problem(key(field), message)));
         }
+        // after publishReplicas, which it needs
+        block.text(key("maxReplicaLag"))
+                .filter(text -> hasServers)
+                .ifPresent(text -> merge(
+                        settings,
+                        ApiClient.object().put("maxReplicaLag", text),
+                        message -> block.problem(key("maxReplicaLag"), message)));
         for (String field : List.of("noPromote", "prefer")) {
             for (String item : block.texts(key(field), "")) {
                 ObjectNode longer = settings.deepCopy().retain(field);

@@ -64,6 +64,9 @@ final class ReplicationTree {
         if (isMaster(server)) {
             notes.add("master");
         }
+        if (server.path("servesReads").asBoolean()) {
+            notes.add("serves reads");
+        }
         if (isRoot && server.hasNonNull("source")) {
             notes.add("source " + server.path("source").asText());
         }

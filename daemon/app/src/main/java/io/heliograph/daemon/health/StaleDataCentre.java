@@ -3,6 +3,7 @@ package io.heliograph.daemon.health;
 import io.heliograph.command.Remedy;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.condition.Impact;
 import io.heliograph.net.HostPort;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -75,7 +76,8 @@ record StaleDataCentre(String name, Map<String, NamedMaster> clusters, List<Prob
 
     /** Drift is a cause. A store that another group has taken over is critical by itself. */
     private static boolean isCause(Problem problem) {
-        return CAUSES.contains(problem.condition().kind())
+        return (CAUSES.contains(problem.condition().kind())
+                        && problem.condition().impact() != Impact.OLD_REPLICA_LIST)
                 || (problem.is(Condition.STORE_CONFLICT) && problem.severity() == Condition.Severity.WARNING);
     }
 

@@ -194,6 +194,7 @@ class ApplyCommandTest {
         node.setPolicy(FailoverPolicy.asynchronous(5_000, List.of(DB2)));
         done(
                 "cluster configure orders --server db1:3306@a --server db2:3306@a --server db3:3306@b --same-dc-only --prefer db3:3306"
+                        + " --publish-replicas --max-replica-lag 3s"
                         + " --prefer db1:3306 --cooldown 0s --failover-delay 90s");
         done("cluster add true db4:5432 --server [::1]:5432 --server db3:3306 --kind postgresql");
         done("cluster add plain db5:3306");
@@ -224,6 +225,8 @@ class ApplyCommandTest {
                       - db3:3306
                       - db1:3306
                     same-dc-only: true
+                    publish-replicas: true
+                    max-replica-lag: 3s
                   plain: {}
                   'true':
                     kind: postgresql

@@ -31,7 +31,7 @@ class SecurityWarningsTest {
                 new Configuration.Node("dc1", FILE, null),
                 new Configuration.Raft(raft, Duration.ofSeconds(1), Map.of(), raftTls),
                 new Configuration.Http(http, Duration.ofSeconds(1), auth, httpTls, false, Set.of()),
-                new Configuration.Kv("p", List.of()),
+                new Configuration.Kv("p", "mysql/replicas", List.of()),
                 new Configuration.Snapshot(Duration.ofSeconds(1)),
                 Defaults.LOG,
                 List.of(),

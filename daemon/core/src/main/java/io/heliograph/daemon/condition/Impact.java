@@ -22,6 +22,8 @@ public enum Impact {
             Severity.WARNING, "Applications in that data centre may get a wrong address for a master, or none."),
     LATE_MASTERS(Severity.WARNING, "Applications in that data centre may not learn of a new master."),
     STALE_READS(Severity.WARNING, "Reads from this server can fail, or return other data than the master has."),
+    OLD_REPLICA_LIST(
+            Severity.WARNING, "Applications in that data centre may read from the wrong replicas, or from none."),
     NO_FAILOVER(Severity.WARNING, "If the master failed, applications might have to wait for an operator."),
     NONE_YET(Severity.WARNING, "This does not affect applications yet."),
     NONE(Severity.OK, "Applications work as intended.");

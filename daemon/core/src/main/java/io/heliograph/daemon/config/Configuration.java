@@ -164,11 +164,14 @@ public record Configuration(
     /**
      * @param masterPrefix Prefix of the keys that hold the masters, as in `mysql/master/orders`. It must be the same on
      *     every node.
+     * @param replicaPrefix Prefix of the keys that list the replicas, as in `mysql/replicas/orders`. Only clusters with
+     *     `--publish-replicas` have such a key. It must be the same on every node, and lie outside `master-prefix`.
      * @param entryPrefixes Prefixes below which `heliograph kv put` may set keys. `/` allows every key. By default, no
      *     key is allowed, so Heliograph writes only masters.
      */
     public record Kv(
             @Key(type = "key, 1 to 100 bytes", fallback = "mysql/master") String masterPrefix,
+            @Key(type = "key, 1 to 100 bytes", fallback = "mysql/replicas") String replicaPrefix,
             @Key(type = "key prefixes, separated by commas") List<String> entryPrefixes) {}
 
     /**

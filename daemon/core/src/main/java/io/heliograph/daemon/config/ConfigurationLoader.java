@@ -268,13 +268,22 @@ public final class ConfigurationLoader {
     private Kv check(Kv kv, Section at) {
         masterPrefix = kv.masterPrefix();
         check(at, "master-prefix", () -> Command.checkPrefix(masterPrefix));
+        check(at, "replica-prefix", () -> checkReplicaPrefix(kv.replicaPrefix()));
         List<String> prefixes = new ArrayList<>();
         for (String prefix : kv.entryPrefixes()) {
             String key = prefix.replaceAll("/$", "");
             check(at, "entry-prefixes", () -> Limits.checkKey(key.isEmpty() ? "any" : key));
             prefixes.add(key);
         }
-        return new Kv(masterPrefix, prefixes);
+        return new Kv(masterPrefix, kv.replicaPrefix(), prefixes);
+    }
+
+    private void checkReplicaPrefix(String prefix) {
+        Command.checkPrefix(prefix);
+        if ((prefix + "/").startsWith(masterPrefix + "/")) {
+            throw new IllegalArgumentException(
+                    "'" + prefix + "' lies within kv.master-prefix, '" + masterPrefix + "'; choose another prefix");
+        }
     }
 
     private Log check(Log log, Section at) {

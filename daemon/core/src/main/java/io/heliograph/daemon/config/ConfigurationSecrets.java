@@ -34,6 +34,7 @@ public final class ConfigurationSecrets {
             "raft",
             "hosts",
             "master-prefix",
+            "replica-prefix",
             "entry-prefixes",
             "name",
             "standby-for",

@@ -160,7 +160,13 @@ public final class OrchestratorImport {
         String httpListen = httpListen();
         raft(file, httpListen);
         file.put("http", http(httpListen));
-        file.put("kv", map("master-prefix", masterPrefix()));
+        String masterPrefix = masterPrefix();
+        // the default prefix of the replicas would lie within this one
+        file.put(
+                "kv",
+                masterPrefix.equals("mysql")
+                        ? map("master-prefix", masterPrefix, "replica-prefix", "mysql-replicas")
+                        : map("master-prefix", masterPrefix));
         List<Object> stores = new ArrayList<>();
         consul(stores);
         zookeeper(stores);

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 /**
  * Queue of the heads whose newest write set the store may not hold yet. It contains each head once, so its size does
  * not grow with the length of an outage. Heads that have just changed take priority over older ones. Parked heads
- * become due again after a pause.
+ * become due again after a pause. Replica lists wait until no other head is due.
  *
  * <p>Threads: any. Only this class adds and removes entries of the map of heads, so that a queued head is always in it.
  */
@@ -24,6 +24,7 @@ final class Backlog {
     private static final int MAX_OLD_PER_FRESH_BATCH = 16;
 
     private final Map<String, HeadState> heads;
+    private final Predicate<String> isReplicaList;
     private final InstantSource clock;
     /** Heads that have just changed, in order of change. */
     private final Set<HeadState> fresh = new LinkedHashSet<>();
@@ -31,13 +32,17 @@ final class Backlog {
     /** All other due heads. After a start or an outage, there can be thousands. */
     private final Set<HeadState> due = new LinkedHashSet<>();
 
+    /** The due replica lists, which are in neither of the two queues above. */
+    private final Set<HeadState> replicaLists = new LinkedHashSet<>();
+
     private final Set<HeadState> parked = new LinkedHashSet<>();
 
     /**
      * @param heads all heads of the store by name; safe for reads by any thread
      * @param clock a monotonic clock
      */
-    Backlog(Map<String, HeadState> heads, InstantSource clock) {
+    Backlog(Map<String, HeadState> heads, Predicate<String> isReplicaList, InstantSource clock) {
+        this.isReplicaList = isReplicaList;
         this.heads = heads;
         this.clock = clock;
     }
@@ -61,7 +66,11 @@ final class Backlog {
         for (String name : names) {
             HeadState head = heads.computeIfAbsent(name, HeadState::new);
             boolean wasWaiting = parked.remove(head) || due.contains(head) || fresh.contains(head);
-            queue.add(head);
+            if (head.isReplicaList != isReplicaList.test(name)) {
+                remove(head);
+                head.isReplicaList = !head.isReplicaList;
+            }
+            (head.isReplicaList ? replicaLists : queue).add(head);
             if (!wasWaiting) {
                 head.waitingSince = now;
             }
@@ -87,6 +96,9 @@ final class Backlog {
         if (!expired.isEmpty()) {
             add(expired);
         }
+        if (isIdle()) {
+            return replicaLists.stream().limit(limit).toList();
+        }
         return Stream.concat(fresh.stream(), due.stream().limit(fresh.isEmpty() ? limit : MAX_OLD_PER_FRESH_BATCH))
                 .limit(limit)
                 .toList();
@@ -95,12 +107,12 @@ final class Backlog {
     /** Moves a head behind all others that are due, so that failing heads do not delay the rest. */
     synchronized void postpone(HeadState head) {
         if (remove(head)) {
-            due.add(head);
+            (head.isReplicaList ? replicaLists : due).add(head);
         }
     }
 
     synchronized boolean remove(HeadState head) {
-        return due.remove(head) || fresh.remove(head);
+        return due.remove(head) || fresh.remove(head) || replicaLists.remove(head);
     }
 
     /** Removes a head that is not in the desired state, together with its state. */
@@ -140,7 +152,7 @@ final class Backlog {
      */
     @SuppressWarnings("WaitNotInLoop")
     synchronized boolean await(Duration timeout) throws InterruptedException {
-        if (!isIdle()) {
+        if (!isIdle() || !replicaLists.isEmpty()) {
             return false;
         }
         wait(Math.max(1, timeout.toMillis()));
@@ -160,22 +172,22 @@ final class Backlog {
         }
     }
 
-    /** Whether no head is due. */
+    /** Whether no head is due, apart from replica lists. */
     synchronized boolean isIdle() {
         return due.isEmpty() && fresh.isEmpty();
     }
 
     /** Number of heads that are due or parked. */
     synchronized int size() {
-        return due.size() + fresh.size() + parked.size();
+        return due.size() + fresh.size() + replicaLists.size() + parked.size();
     }
 
-    /** How long the oldest head has been waiting for the store, 0 if none is. */
+    /** How long the oldest head has been waiting for the store, 0 if none is. Replica lists do not count. */
     synchronized long lagMillis() {
         long now = clock.millis();
         long oldest = Stream.of(due, fresh, parked)
                 .flatMap(Set::stream)
-                .filter(head -> head.unpublishable == null)
+                .filter(head -> head.unpublishable == null && !head.isReplicaList)
                 .mapToLong(head -> head.waitingSince)
                 .min()
                 .orElse(now);

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.delivery;
 
+import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.layout.KeyLayout;
 import io.heliograph.fsm.DesiredState;
 import io.heliograph.fsm.RegisteredCluster;
@@ -296,6 +297,13 @@ public final class Delivery implements AutoCloseable {
     /** {@code NODE/STORE} if this node is the standby writer of the store. */
     public Optional<String> standbyFor(String store) {
         return Optional.ofNullable(standbys.get(store));
+    }
+
+    /** One warning for each store that does not accept a replica list. */
+    public List<ActiveCondition> replicaListWarnings() {
+        return workers.values().stream()
+                .flatMap(worker -> worker.replicaListWarning().stream())
+                .toList();
     }
 
     public List<StoreStatus> status() {

@@ -1,5 +1,9 @@
 package io.heliograph.daemon.delivery;
 
+import io.heliograph.command.Remedy;
+import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.condition.Impact;
 import io.heliograph.daemon.layout.KeyLayout;
 import io.heliograph.fsm.DesiredState;
 import io.heliograph.fsm.RegisteredCluster;
@@ -56,6 +60,9 @@ final class DeliveryWorker {
 
     private static final Duration POISON_PAUSE = Duration.ofSeconds(5);
 
+    /** After a list has timed out again, no such list is retried for this long, because masters would wait for it. */
+    private static final Duration LIST_TIMEOUT_PAUSE = Duration.ofSeconds(30);
+
     private static final Logger LOG = LoggerFactory.getLogger(DeliveryWorker.class);
     /** A store that has accepted no write set for this long is not working through its backlog. */
     private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(5);
@@ -100,6 +107,9 @@ final class DeliveryWorker {
     /** When {@link #retryRefused} is due, by {@link #clock}. */
     private long retryDueMillis;
 
+    /** The end of the {@link #LIST_TIMEOUT_PAUSE}, by {@link #clock}. */
+    private long listRetryDueMillis = Long.MIN_VALUE;
+
     /** Whether this node has no quorum, and a standby writer keeps the store current. */
     private volatile boolean isStandbyActive;
 
@@ -120,7 +130,7 @@ final class DeliveryWorker {
         this.store = store;
         this.owner = owner;
         this.metrics = metrics;
-        this.backlog = new Backlog(heads, clock);
+        this.backlog = new Backlog(heads, head -> store.desired().get().isReplicaList(head), clock);
         this.backoff = new Backoff(random);
         this.health = new StoreHealth(store.name(), heads.values());
         this.drift = new DriftCheck(store, drift, heads, metrics, clock, random);
@@ -280,10 +290,72 @@ final class DeliveryWorker {
         if (batch.isEmpty()) {
             return Duration.ZERO;
         }
+        if (batch.stream().allMatch(write -> write.head.isReplicaList)) {
+            writeReplicaLists(batch);
+            return Duration.ZERO;
+        }
         long started = System.nanoTime();
         List<StoreResult> results = write(batch);
         metrics.took(store.name(), Duration.ofNanos(System.nanoTime() - started));
         return settle(batch, results);
+    }
+
+    /** A failure affects only the list. The masters and the drift check decide whether the store is down. */
+    private void writeReplicaLists(List<Write> batch) {
+        if (health.isDown()) {
+            batch.forEach(write -> park(write, PARKED_PAUSE));
+            return;
+        }
+        Write first = batch.get(0);
+        if (first.head.timesPoison > 0 && clock.millis() < listRetryDueMillis) {
+            backlog.park(first.head, LIST_TIMEOUT_PAUSE);
+            return;
+        }
+        Iterator<StoreResult> results = write(batch).iterator();
+        batch.forEach(write -> settleReplicaList(write, results.next()));
+    }
+
+    private void settleReplicaList(Write write, StoreResult result) {
+        HeadState head = write.head;
+        boolean wasRefused = head.isRefused();
+        metrics.attempted(store.name(), result.type());
+        health.settled(head);
+        // after a timeout, a list is written alone, so that it cannot block the others
+        head.timesPoison = result.isOutage() ? head.timesPoison + 1 : 0;
+        head.listProblem = null;
+        if (result instanceof Delivered || result instanceof AlreadyCurrent) {
+            settleAccepted(write, result, wasRefused);
+        } else if (result instanceof Rejected rejected) {
+            // turning the option off must end the warning in a store that has never allowed the list
+            head.listProblem = write.set.isDeletion() && head.delivered == null ? null : rejected.reason();
+            park(write, PARKED_PAUSE);
+        } else if (result instanceof Fenced) {
+            head.settle();
+            park(write, PARKED_PAUSE);
+        } else {
+            if (head.timesPoison > 1) {
+                head.listProblem = "the store does not respond to its writes";
+                listRetryDueMillis = clock.millis() + LIST_TIMEOUT_PAUSE.toMillis();
+            } else if (result instanceof Conflict conflict) {
+                head.listProblem = conflict.detail();
+            }
+            park(write, pause(RETRY_INTERVAL, Math.max(1, head.timesPoison)));
+        }
+    }
+
+    /** Describes the first replica list that the store does not take; empty if it takes all, or is down. */
+    Optional<ActiveCondition> replicaListWarning() {
+        return heads.values().stream()
+                .filter(head -> head.isReplicaList && head.listProblem != null && !health.isDown())
+                .min(Comparator.comparing(head -> head.name))
+                .map(head -> ActiveCondition.of(
+                                Condition.STORE_BEHIND,
+                                "the store '" + store.name() + "' does not accept the replica list " + head.name,
+                                Remedy.of("Check that the node has write permission for the keys below "
+                                        + head.name.substring(0, head.name.lastIndexOf('/') + 1)
+                                        + " in that store, and that no other client locks or writes them."))
+                        .withFact(Objects.requireNonNullElse(head.listProblem, ""))
+                        .withImpact(Impact.OLD_REPLICA_LIST));
     }
 
     /**
@@ -363,6 +435,7 @@ final class DeliveryWorker {
     private void responded() {
         if (health.responded(backlog.size())) {
             backlog.add(poison.reset(heads.values()));
+            backlog.unpark(Integer.MAX_VALUE, head -> head.isReplicaList);
             sortBacklog();
             drift.restart();
         }
@@ -520,19 +593,7 @@ final class DeliveryWorker {
         boolean wasRefused = head.isRefused();
         health.setUnpublishable(head, result instanceof Unpublishable unpublishable ? unpublishable : null);
         if (result instanceof Delivered || result instanceof AlreadyCurrent) {
-            if (wasRefused) {
-                backlog.unpark(Integer.MAX_VALUE, HeadState::isRefused);
-            }
-            if (result instanceof Delivered && head.needsRepair) {
-                metrics.repaired(store.name());
-            }
-            health.settled(head);
-            acceptedMillis = clock.millis();
-            head.storedValue = null;
-            head.delivered = write.set.revision();
-            head.settle();
-            backlog.remove(head);
-            addIfPending(head.name);
+            settleAccepted(write, result, wasRefused);
         }
         responded();
         if (result instanceof Fenced fenced) {
@@ -553,6 +614,24 @@ final class DeliveryWorker {
             return false;
         }
         return true;
+    }
+
+    private void settleAccepted(Write write, StoreResult result, boolean wasRefused) {
+        HeadState head = write.head;
+        if (wasRefused) {
+            backlog.unpark(Integer.MAX_VALUE, HeadState::isRefused);
+        }
+        if (result instanceof Delivered && head.needsRepair) {
+            metrics.repaired(store.name());
+        }
+        health.settled(head);
+        acceptedMillis = clock.millis();
+        head.storedValue = null;
+        head.delivered = write.set.revision();
+        head.listProblem = null;
+        head.settle();
+        backlog.remove(head);
+        addIfPending(head.name);
     }
 
     /**
@@ -589,6 +668,11 @@ final class DeliveryWorker {
         }
     }
 
+    private Stream<WriteSet> withoutReplicaLists() {
+        DesiredState now = desiredState();
+        return now.all().stream().filter(set -> !now.isReplicaList(set.head()));
+    }
+
     private DesiredState desiredState() {
         return store.desired().get();
     }
@@ -621,7 +705,7 @@ final class DeliveryWorker {
 
     /** Heads whose newest write set the store is not known to hold, up to {@code limit}. */
     List<PendingHead> pending(int limit) {
-        return desiredState().all().stream()
+        return withoutReplicaLists()
                 .filter(set -> !isHeld(set.head(), set.revision()))
                 .limit(limit)
                 .map(set -> new PendingHead(set.head(), set.revision(), delivered(heads.get(set.head()))))
@@ -683,15 +767,15 @@ final class DeliveryWorker {
     StoreStatus status() {
         Revision newest = Revision.NONE;
         int pending = 0;
-        for (WriteSet set : desiredState().all()) {
+        for (WriteSet set : withoutReplicaLists().toList()) {
             newest = max(newest, set.revision());
             pending += isHeld(set.head(), set.revision()) ? 0 : 1;
         }
         Revision delivered = Revision.NONE;
         int drifted = 0;
         for (HeadState head : heads.values()) {
-            delivered = max(delivered, delivered(head));
-            drifted += head.drift == null ? 0 : 1;
+            delivered = head.isReplicaList ? delivered : max(delivered, delivered(head));
+            drifted += head.drift == null || head.isReplicaList ? 0 : 1;
         }
         String error = Stream.of(
                         health.lastError(),

@@ -189,7 +189,7 @@ final class DriftCheck {
             return false;
         }
         watchedWriteSets = delivered.size();
-        return !watched.containsAll(DriftScan.parents(
+        return !watched.containsAll(pathsToWatch(
                 delivered.stream().flatMap(set -> store.arranged(set).stream()).toList()));
     }
 
@@ -290,13 +290,45 @@ final class DriftCheck {
         }
         if (!isPartial) {
             // before the comparison, so that no change is missed
-            watched = DriftScan.parents(arranged.values());
+            watched = pathsToWatch(arranged.values());
             store.adapter().watch(watched, this::changed);
         }
         Map<String, Drift> drift = new TreeMap<>();
-        DriftScan.find(store.adapter(), arranged.values())
+        DriftScan.find(store.adapter(), withoutReplicaLists(arranged.values()))
                 .forEach((head, each) -> drift.put(names.getOrDefault(head, head), each));
+        drift.putAll(findDriftOfLists(replicaLists(arranged.values())));
         return drift;
+    }
+
+    /** A list that cannot be read is no problem of the store. It is delivered again, which reports the cause. */
+    private Map<String, Drift> findDriftOfLists(List<WriteSet> lists) {
+        try {
+            return DriftScan.findInKeys(store.adapter(), lists);
+        } catch (StoreException e) {
+            // as for a newer revision, the worker then compares the list with the store, and repairs nothing
+            Drift unknown = new Drift(String.valueOf(e.getMessage()), Optional.empty(), true, false);
+            return lists.stream().collect(Collectors.toMap(WriteSet::head, list -> unknown));
+        }
+    }
+
+    /** Masters and replica lists have separate paths, because the path above both can exceed the permissions. */
+    private Set<String> pathsToWatch(Collection<WriteSet> sets) {
+        Set<String> paths = new TreeSet<>(DriftScan.parents(withoutReplicaLists(sets)));
+        paths.addAll(DriftScan.parents(
+                replicaLists(sets).stream().filter(list -> !list.isDeletion()).toList()));
+        return paths.contains("") ? Set.of("") : paths;
+    }
+
+    private List<WriteSet> replicaLists(Collection<WriteSet> sets) {
+        return sets.stream()
+                .filter(set -> store.desired().get().isReplicaList(set.head()))
+                .toList();
+    }
+
+    private List<WriteSet> withoutReplicaLists(Collection<WriteSet> sets) {
+        return sets.stream()
+                .filter(set -> !store.desired().get().isReplicaList(set.head()))
+                .toList();
     }
 
     private ScanReport evaluate(RunningScan scan, ScanResult result) {

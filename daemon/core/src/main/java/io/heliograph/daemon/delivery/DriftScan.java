@@ -69,14 +69,22 @@ final class DriftScan {
      * @throws StoreException if the store cannot be read
      */
     static Map<String, Drift> find(StoreAdapter adapter, Collection<WriteSet> delivered) throws StoreException {
+        Map<String, Drift> drifted = findInKeys(adapter, delivered);
+        adapter.findServiceDrift(delivered)
+                .forEach((head, difference) ->
+                        drifted.putIfAbsent(head, new Drift(difference, Optional.empty(), false, true)));
+        return drifted;
+    }
+
+    /** As {@link #find}, without the services. */
+    static Map<String, Drift> findInKeys(StoreAdapter adapter, Collection<WriteSet> delivered) throws StoreException {
         DriftScan scan = new DriftScan();
         delivered.forEach(set -> set.entries().forEach(entry -> scan.expected.put(entry.key(), entry.value())));
         for (String prefix : prefixes(delivered)) {
             scan.read(adapter, prefix);
         }
         Map<String, Drift> drifted = new TreeMap<>();
-        adapter.findServiceDrift(delivered)
-                .forEach((head, difference) -> drifted.put(head, new Drift(difference, Optional.empty(), false, true)));
+
         delivered.forEach(set -> scan.compare(set).ifPresent(drift -> drifted.put(set.head(), drift)));
         return drifted;
     }

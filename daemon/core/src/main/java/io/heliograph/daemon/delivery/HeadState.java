@@ -33,6 +33,12 @@ final class HeadState {
     /** The value of the head key, as a drift check has read it after a rejection or a drift; otherwise null. */
     volatile @Nullable String storedValue;
 
+    /** Whether it was a replica list when it last became due. The {@link Backlog} sets it. */
+    volatile boolean isReplicaList;
+
+    /** Why the store has not taken this replica list; null if it has. That does not affect the store's state. */
+    volatile @Nullable String listProblem;
+
     /** Whether the last attempt to write this head has failed. */
     volatile boolean hasFailed;
 
@@ -79,6 +85,7 @@ final class HeadState {
      * retry.
      */
     boolean isRefused() {
-        return timesPoison == 0 && (rejection != null || fencedBy != null || unpublishable != null);
+        return timesPoison == 0
+                && (rejection != null || fencedBy != null || unpublishable != null || listProblem != null);
     }
 }

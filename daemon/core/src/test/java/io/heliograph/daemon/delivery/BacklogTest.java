@@ -20,7 +20,7 @@ class BacklogTest {
 
     private final FakeClock clock = new FakeClock();
     private final Map<String, HeadState> heads = new HashMap<>();
-    private final Backlog backlog = new Backlog(heads, clock);
+    private final Backlog backlog = new Backlog(heads, head -> false, clock);
 
     private HeadState head(String name) {
         return heads.get(name);

@@ -2,8 +2,6 @@ package io.heliograph.daemon.http.v1;
 
 import io.heliograph.daemon.config.Durations;
 import io.heliograph.daemon.ha.runtime.LiveController;
-import io.heliograph.daemon.ha.status.ReadTraffic;
-import io.heliograph.daemon.ha.topology.FormerMasters;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -86,14 +84,7 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
         if (cluster.monitoring().filter(each -> each.servers().contains(asked)).isEmpty()) {
             throw new HttpProblem(ProblemKind.NOT_FOUND, asked + " is not a monitored server of " + cluster.alias());
         }
-        long now = System.currentTimeMillis();
-        String problem = ReadTraffic.problem(
-                cluster,
-                asked,
-                controller.view(cluster),
-                FormerMasters.draining(node.state(), cluster, now),
-                maxLagMillis,
-                now);
+        String problem = controller.readProblem(cluster, asked, maxLagMillis);
         return check(problem.isEmpty(), "replica", "no reads: " + problem);
     }
 

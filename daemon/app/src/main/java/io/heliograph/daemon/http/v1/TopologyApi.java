@@ -10,6 +10,7 @@ import io.heliograph.daemon.condition.Condition.Severity;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.control.Controller;
+import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -17,7 +18,9 @@ import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.Candidates.Candidate;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
+import io.heliograph.daemon.ha.status.ReadTraffic;
 import io.heliograph.daemon.ha.topology.Divergence;
+import io.heliograph.daemon.ha.topology.FormerMasters;
 import io.heliograph.daemon.health.Badge;
 import io.heliograph.daemon.health.ClusterReport;
 import io.heliograph.daemon.health.HealthCollector;
@@ -36,10 +39,12 @@ import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicaList;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -109,7 +114,9 @@ public record TopologyApi(
             @Nullable String semiSync,
             @Nullable String errantTransactions,
             String state,
-            @Nullable Badge problem) {}
+            @Nullable Badge problem,
+            boolean servesReads,
+            String readBlocker) {}
 
     record Probe(@JsonUnwrapped Finding finding, long ageMillis, long sinceMillis) {}
 
@@ -224,6 +231,12 @@ public record TopologyApi(
             List<Server> servers = new ArrayList<>();
             ClusterView merged = LiveController.merge(cluster, byNode.values());
             Candidates candidates = Candidates.forSwitchover(cluster, merged, System.currentTimeMillis());
+            List<HostPort> listed = node.state()
+                    .desired()
+                    .replicaList(alias)
+                    .map(ReplicaList::replicas)
+                    .orElse(List.of());
+            Map<HostPort, String> readBlockers = readBlockers(cluster, merged, listed);
             for (HostPort server : monitoring.servers()) {
                 ProbeResult probe = merged.isSecondAddress(server)
                         ? ProbeResult.secondAddress(
@@ -246,10 +259,31 @@ public record TopologyApi(
                         semiSync(status),
                         Objects.toString(errant, null),
                         stateOf(server, cluster, probe),
-                        shown.problemOf(server).map(Badge::of).orElse(null)));
+                        shown.problemOf(server).map(Badge::of).orElse(null),
+                        listed.contains(server),
+                        readBlockers.getOrDefault(server, "")));
             }
             return ApiResponse.ok(topology(cluster, shown, servers));
         });
+    }
+
+    /** Why each replica is missing from the published list; empty if the cluster publishes none. */
+    private Map<HostPort, String> readBlockers(RegisteredCluster cluster, ClusterView view, List<HostPort> listed) {
+        if (!cluster.publishesReplicas()) {
+            return Map.of();
+        }
+        long now = System.currentTimeMillis();
+        Map<HostPort, String> blockers = new HashMap<>();
+        new ReadTraffic(cluster, view, now)
+                .judge(
+                        FormerMasters.draining(node.state(), cluster, now),
+                        cluster.monitoring().orElseThrow().maxReplicaLagMillis())
+                .forEach((server, finding) -> blockers.put(
+                        server,
+                        finding.problem().isEmpty() ? server + " " + ServerClauses.AWAITS_LISTING : finding.problem()));
+        listed.forEach(blockers::remove);
+        blockers.remove(cluster.master().address());
+        return blockers;
     }
 
     private Topology topology(RegisteredCluster cluster, ClusterReport shown, List<Server> servers) {

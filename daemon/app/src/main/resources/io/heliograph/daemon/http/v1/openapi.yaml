@@ -158,6 +158,8 @@ paths:
                 strict: { type: boolean, description: "Block writes while no replica can send a semi-sync ACK, instead of letting the master commit alone after five seconds." }
                 acksFrom: { enum: [other-data-centre, any, default], description: "Which replicas send semi-sync ACKs. Lossless automatic failover requires the choice if some servers share a data centre, and others do not. default withdraws the choice." }
                 sameDcOnly: { type: boolean, description: "An automatic failover stays in the master's data centre. Needs the data centre of every server." }
+                publishReplicas: { type: boolean, description: "Publish the replicas that serve reads. False deletes the key, and resets maxReplicaLag." }
+                maxReplicaLag: { type: string, description: "The highest lag of a published replica: 1s to 1d, or default, which is 10s." }
                 force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
               additionalProperties: false
       responses: *write
@@ -203,6 +205,8 @@ paths:
                 strict: { type: boolean }
                 acksFrom: { type: string }
                 sameDcOnly: { type: boolean }
+                publishReplicas: { type: boolean }
+                maxReplicaLag: { type: string }
                 force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
                 dryRun: { type: boolean, description: "Change nothing. Does not check whether automatic failover would work." }
               additionalProperties: false
@@ -1071,6 +1075,8 @@ components:
         noPromote: *servers
         prefer: *servers
         sameDcOnly: { const: true }
+        publishReplicas: { const: true }
+        maxReplicaLag: { type: string }
       additionalProperties: false
     Severity:
       description: "critical: applications cannot write, or the master is unknown. warning: they can, but redundancy is reduced."
@@ -1158,12 +1164,14 @@ components:
         noPromote: *servers
         prefer: *servers
         sameDcOnly: { type: boolean }
+        publishReplicas: { type: boolean }
+        maxReplicaLag: { type: [string, "null"], description: "Null unless the replicas are published." }
         cooldownUntil: { $ref: "#/components/schemas/Deadline" }
         pausedUntil: { description: "The later of the cluster's pause and that of all clusters. A time in the year 9999 stands for the pause of a restored group, which only DELETE /v1/pause ends.", $ref: "#/components/schemas/Deadline" }
         maintenance:
           type: array
           items: { type: object, properties: { server: { $ref: "#/components/schemas/HostPort" }, until: { type: string, format: date-time }, reason: { type: string } }, required: [server, until, reason], additionalProperties: false }
-      required: [kind, servers, dataCentres, autoFailover, autoRebuild, strict, acksFrom, protected, semiSyncSet, rejoining, maxDataLoss, failoverDelay, stallTimeout, cooldown, noPromote, prefer, sameDcOnly, cooldownUntil, pausedUntil, maintenance]
+      required: [kind, servers, dataCentres, autoFailover, autoRebuild, strict, acksFrom, protected, semiSyncSet, rejoining, maxDataLoss, failoverDelay, stallTimeout, cooldown, noPromote, prefer, sameDcOnly, publishReplicas, maxReplicaLag, cooldownUntil, pausedUntil, maintenance]
       additionalProperties: false
     Checklist:
       type: object
@@ -1341,9 +1349,11 @@ components:
               position: { description: "Its GTID set, or PostgreSQL's WAL position; null if no node reaches it.", type: [string, "null"] }
               version: { description: "Like the next two fields, from the responding node's own probe; null for PostgreSQL, and if that probe failed.", type: [string, "null"] }
               semiSync: { description: "Its semi-sync setting, such as: waits for 1 ACK, sends ACKs, off.", type: [string, "null"] }
+              servesReads: { description: "Whether the published replica list has it.", type: boolean }
+              readBlocker: { description: "Why that list lacks it. Empty for the master, and if the cluster publishes no list.", type: string }
               errantTransactions: { description: "A GTID set, empty for none; null for the master, and if they cannot be determined. On MariaDB, there can be earlier ones.", type: [string, "null"] }
               probes: { description: The last probe result of each node., type: object, additionalProperties: { $ref: "#/components/schemas/ProbeResult" } }
-            required: [server, dataCentre, eligible, blocker, known, lagSeconds, state, problem, source, receiving, position, version, semiSync, errantTransactions, probes]
+            required: [server, dataCentre, eligible, blocker, known, lagSeconds, state, problem, source, receiving, position, version, semiSync, errantTransactions, servesReads, readBlocker, probes]
             additionalProperties: false
         problems: { $ref: "#/components/schemas/HealthProblems" }
       required: [master, health, failover, conditions, condition, severity, since, message, proposal, withdrawn, blank, monitoring, rebuilds, readiness, servers, problems]

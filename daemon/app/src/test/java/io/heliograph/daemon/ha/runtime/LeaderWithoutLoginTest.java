@@ -53,6 +53,7 @@ class LeaderWithoutLoginTest {
                         (alias, other) -> true,
                         Duration.ofSeconds(1),
                         Duration.ZERO,
+                        "mysql/replicas",
                         Map.of(),
                         alias -> Map.of(),
                         Duration.ZERO,

@@ -346,4 +346,23 @@ class SettingsApiTest {
         assertThat(reply.status()).isEqualTo(status);
         assertThat(reply.detail()).contains(problem);
     }
+
+    @Test
+    void when_replicas_are_published_then_their_lag_survives_other_changes_until_the_option_is_off() {
+        assertThat(configure("'publishReplicas':true").path("maxReplicaLag").asText())
+                .isEqualTo("10s");
+        configure("'maxReplicaLag':'3s'");
+        assertThat(configure("'removeServers':['db3:3306']")
+                        .path("maxReplicaLag")
+                        .asText())
+                .isEqualTo("3s");
+        assertThat(call("PATCH", ORDERS, "'maxReplicaLag':'0s'").status()).isEqualTo(400);
+
+        assertThat(configure("'publishReplicas':false").path("maxReplicaLag").isNull())
+                .isTrue();
+        assertThat(call("PATCH", ORDERS, "'maxReplicaLag':'3s'").status()).isEqualTo(400);
+
+        configure("'monitor':false");
+        assertThat(call("PATCH", ORDERS, "'publishReplicas':true").detail()).contains("not monitored");
+    }
 }

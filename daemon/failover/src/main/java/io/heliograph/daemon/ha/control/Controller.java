@@ -77,6 +77,7 @@ public final class Controller {
      * @param kinds the types of database that this node has a login for, until an {@link Event.LoginsChanged}
      * @param replicaInterval between two probes of a replica
      * @param blankAfter the keys of a dead master are blanked after this time; zero for never
+     * @param replicaPrefix of the keys of the replica lists
      * @param hooks those that are configured on this node
      * @param node the id of this node
      * @param dataCentre of this node
@@ -86,6 +87,7 @@ public final class Controller {
             Set<Monitoring.Kind> kinds,
             Duration replicaInterval,
             Duration blankAfter,
+            String replicaPrefix,
             Set<Hook> hooks,
             Duration hookTimeout,
             FailoverLimit failoverLimit,
@@ -117,6 +119,7 @@ public final class Controller {
     private final Context context;
     private final ProbeScheduler probes;
     private final Monitor monitor;
+    private final ReadReplicas readReplicas;
     private final Map<String, Entry> clusters = new LinkedHashMap<>();
     /** The {@link ClusterController#wakeAt} of the few clusters that have one. */
     private final Map<String, Moment> deadlines = new LinkedHashMap<>();
@@ -154,6 +157,7 @@ public final class Controller {
         context.setKinds(settings.kinds());
         this.probes = new ProbeScheduler(context, settings, this::onProbe, this::isLargeTransactionInTransit);
         this.monitor = new Monitor(context, settings.blankAfter(), probes, this::onRound);
+        this.readReplicas = new ReadReplicas(context, probes, settings.replicaPrefix());
     }
 
     /**
@@ -235,6 +239,7 @@ public final class Controller {
         context.work().tick(context.moment());
         context.failovers().next().forEach(alias -> control(alias, ClusterController::prepareFailover));
         probes.tick();
+        readReplicas.tick();
         long millis = context.now().millis();
         statusBudget = context.waitingFailovers() > 0 ? 1 : STATUSES_PER_TICK;
         Stream.concat(rediagnosed.stream(), outdated.stream())
@@ -270,6 +275,7 @@ public final class Controller {
         scanState();
         clusters.forEach((alias, entry) -> {
             control(alias, ClusterController::advance);
+            context.runFor(alias, () -> readReplicas.update(entry.cluster));
             entry.refreshAt = null;
         });
     }
@@ -315,6 +321,7 @@ public final class Controller {
             rediagnosed.remove(entry);
             probes.remove(alias);
             monitor.remove(alias);
+            readReplicas.remove(alias);
             context.emit(new Effect.Show(alias, null));
         } else if (cluster != entry.cluster) {
             update(entry, cluster);
@@ -334,6 +341,7 @@ public final class Controller {
         monitor.update(cluster);
         context.runFor(alias, () -> probes.update(cluster));
         control(alias, ClusterController::advance);
+        context.runFor(alias, () -> readReplicas.update(cluster));
         show(entry);
     }
 
@@ -376,6 +384,10 @@ public final class Controller {
     private void onProbe(String alias, HostPort server, Sample<Outcome<ServerStatus>> result) {
         catchUp(alias);
         control(alias, controller -> controller.onProbe(server, result));
+        Entry entry = clusters.get(alias);
+        if (entry != null) {
+            readReplicas.onProbe(entry.cluster, server);
+        }
         if (context.waitingFailovers() == 0) {
             refreshSoon(alias);
         }
@@ -518,6 +530,8 @@ public final class Controller {
         } else if (query instanceof Query.ProbeSoon soon) {
             catchUp(soon.alias());
             return probes.probeSoon(soon.alias());
+        } else if (query instanceof Query.ReadProblem read) {
+            return readReplicas.problem(read);
         } else if (query instanceof Query.Lags lags) {
             return probes.lags(lags.aliases());
         } else if (query instanceof Query.Canonical name) {

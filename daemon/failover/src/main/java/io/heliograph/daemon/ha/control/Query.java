@@ -53,6 +53,13 @@ public sealed interface Query<R> {
      */
     record Lags(Collection<String> aliases) implements Query<Map<String, Map<HostPort, Integer>>> {}
 
+    /**
+     * Why a server must not get reads, by this node's probes; empty if it may.
+     *
+     * @param server one of the cluster's monitored servers
+     */
+    record ReadProblem(RegisteredCluster cluster, HostPort server, long maxLagMillis) implements Query<String> {}
+
     /** The monitored server that an address refers to; the address itself if there is none. */
     record Canonical(String alias, HostPort address) implements Query<HostPort> {}
 

@@ -46,6 +46,8 @@ public final class ServerClauses {
     public static final String NOT_PROBED_RECENTLY = "has not been probed recently";
     public static final String DRAINING =
             "was the master less than a minute ago, and users that may write are still being disconnected";
+    public static final String IS_SECOND_ADDRESS = "is a second address of another server";
+    public static final String AWAITS_LISTING = "qualifies, but is not listed yet; after a fault, that takes a minute";
     public static final String NOT_REPLICATING = "does not replicate";
     public static final String ERRANT_OR_SKIPPED = "has errant or skipped transactions";
     public static final String LAG_UNKNOWN = "has an unknown replication lag";

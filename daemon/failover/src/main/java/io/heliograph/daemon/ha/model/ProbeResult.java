@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *     reported
  * @param receiving whether replication from its source is running, not only configured
  * @param ageMillis time since the probe
- * @param sinceMillis time since its state or role last changed; for display
+ * @param sinceMillis time since its state or role last changed; 0 in a merged failure
  * @param note the replication lag, or the probe's or replication's error; for display
  * @param server the status that it reported; {@link ServerStatus#UNKNOWN} unless it is reachable
  * @param history the times of its earlier role changes

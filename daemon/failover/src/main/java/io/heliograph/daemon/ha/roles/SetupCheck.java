@@ -167,7 +167,13 @@ public final class SetupCheck {
             problems.add(new Blocker(Blocker.Kind.REPLICATION_SETTINGS, SetupText.CHOOSE_ACKS));
         }
         RegisteredCluster planned = cluster.withMonitoring(new Monitoring(
-                        next.kind(), next.servers(), next.placement(), List.of(), List.of(), cluster.roles()))
+                        next.kind(),
+                        next.servers(),
+                        next.placement(),
+                        List.of(),
+                        List.of(),
+                        cluster.roles(),
+                        next.maxReplicaLagMillis()))
                 .withPolicy(policy());
         // the settings outlast every maintenance
         AckSenders senders = AckSenders.of(planned, view, Long.MAX_VALUE);

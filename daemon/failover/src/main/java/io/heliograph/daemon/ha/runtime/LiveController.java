@@ -66,6 +66,7 @@ public final class LiveController implements AutoCloseable {
      * @param hasSameLogins whether two aliases select the same logins
      * @param replicaInterval between two probes of a replica
      * @param blankAfter the keys of a dead master are blanked after this time; zero for never
+     * @param replicaPrefix of the keys of the replica lists
      * @param hooks the programs that are configured
      * @param saveVariables for a cluster's alias, the variables that the {@code pre-rebuild} hook gets from the
      *     configuration
@@ -79,6 +80,7 @@ public final class LiveController implements AutoCloseable {
             BiPredicate<String, String> hasSameLogins,
             Duration replicaInterval,
             Duration blankAfter,
+            String replicaPrefix,
             Map<Hook, Path> hooks,
             Function<String, Map<String, String>> saveVariables,
             Duration hookTimeout,
@@ -246,6 +248,11 @@ public final class LiveController implements AutoCloseable {
         } catch (CompletionException e) {
             return Map.of();
         }
+    }
+
+    /** See {@link Query.ReadProblem}. */
+    public String readProblem(RegisteredCluster cluster, HostPort server, long maxLagMillis) {
+        return loop.ask(new Query.ReadProblem(cluster, server, maxLagMillis));
     }
 
     /** See {@link Query.Canonical}. */

@@ -118,6 +118,7 @@ final class LiveEnvironment implements AutoCloseable {
                         settings.kinds().get(),
                         settings.replicaInterval(),
                         settings.blankAfter(),
+                        settings.replicaPrefix(),
                         settings.hooks().keySet(),
                         settings.hookTimeout(),
                         settings.failoverLimit(),

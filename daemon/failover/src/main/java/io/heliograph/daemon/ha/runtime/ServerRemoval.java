@@ -147,7 +147,8 @@ final class ServerRemoval {
                 new Placement(
                         dataCentres,
                         current.placement().preferred(),
-                        current.placement().isSameDcOnly()));
+                        current.placement().isSameDcOnly()),
+                current.maxReplicaLagMillis());
     }
 
     private static List<HostPort> union(List<HostPort> some, List<HostPort> others) {

@@ -8,82 +8,179 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.topology.Divergence;
-import io.heliograph.daemon.ha.topology.FormerMasters;
+import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.Tenure;
 import io.heliograph.net.HostPort;
+import java.time.Duration;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 
-/** Decides whether a load balancer may send reads to a server. */
-public final class ReadTraffic {
+/**
+ * Decides which servers of a cluster may serve reads, for {@code /health/replica} and for the published list.
+ *
+ * @param view need not have {@link ProbeResult#errant} set
+ * @param millis the wall clock, in milliseconds since 1970
+ */
+public record ReadTraffic(RegisteredCluster cluster, ClusterView view, long millis) {
 
-    private ReadTraffic() {}
+    /** From the publication of a master, a replica has this long to replicate from it. */
+    private static final Duration REPOINT_TIME = Duration.ofSeconds(60);
 
-    /**
-     * Returns why a server must not get reads; empty if it may. Its intermediate masters must replicate within the
-     * limit, too, because it reports no lag for the transactions that they have not applied.
-     *
-     * @param probes this node's view, without errant transactions
-     * @param draining see {@link FormerMasters#draining}
-     * @param millis the wall clock, for maintenance
-     */
-    public static String problem(
-            RegisteredCluster cluster,
-            HostPort server,
-            ClusterView probes,
-            Set<HostPort> draining,
-            long maxLagMillis,
-            long millis) {
-        HostPort master = cluster.master().address();
-        if (server.equals(master)) {
-            return ConditionText.isMaster(server);
-        }
-        if (cluster.isInMaintenance(server, millis)) {
-            return ConditionText.inMaintenance(
-                    server, Blocker.until(cluster.restrictions().pausedUntil(server)));
-        }
-        if (cluster.roles().isOutOfService(server)) {
-            return ConditionText.unfitForReads(true, server, RebuildText.outOfService(cluster.roles(), server));
-        }
-        if (draining.contains(server)) {
-            return ConditionText.unfitForReads(true, server, ServerClauses.DRAINING);
-        }
-        ClusterView view = Divergence.withErrantTransactions(cluster, probes);
-        Candidates replicas = Candidates.forSwitchover(cluster, view, millis);
-        Set<HostPort> path = new HashSet<>();
-        HostPort current = server;
-        while (path.add(current)) {
-            ProbeResult probe = view.get(current);
-            String problem = problem(probe, replicas.has(current, Blocker.Kind.ERRANT_TRANSACTIONS), maxLagMillis);
-            if (!problem.isEmpty()) {
-                return ConditionText.unfitForReads(current.equals(server), current, problem);
-            }
-            current = Objects.requireNonNull(probe.source());
-            if (current.equals(master)) {
-                return "";
-            }
-        }
-        return ConditionText.notBelowMaster(server, master);
+    /** The state of a server, as far as reads are concerned. */
+    public enum State {
+        /** It replicates from the master, within the limit. */
+        CURRENT,
+        /** Its master is dead. It serves reads if it did before. */
+        ORPHANED,
+        /** It still has time to follow a new master. It serves reads if it did before. */
+        REPOINTING,
+        /** It replicates, but exceeds the limit. */
+        LAGGING,
+        /** It does not get the transactions of a working master. */
+        DISCONNECTED,
+        /** It is dead, has diverged, or acts as a master. */
+        FAULTY,
+        /** It is not meant to serve reads, whatever its health. */
+        EXCLUDED,
+        /** There is no fresh probe. */
+        UNKNOWN
     }
 
-    private static String problem(ProbeResult probe, boolean hasDiverged, long maxLagMillis) {
-        if (probe.state() == ProbeResult.State.NOT_PROBED || probe.ageMillis() > ClusterView.FRESH.toMillis()) {
-            return ServerClauses.NOT_PROBED_RECENTLY;
+    /**
+     * @param problem why the server is not {@link State#CURRENT}; empty if it is
+     * @param lagMillis the highest lag of a current server and of its intermediate masters; otherwise 0
+     * @param ageMillis of the probe that shows the state
+     */
+    public record Finding(State state, String problem, long lagMillis, long ageMillis) {
+        /** Whether the server keeps its reads if it had them, although it does not replicate. */
+        boolean awaitsMaster() {
+            return state == State.ORPHANED || state == State.REPOINTING;
         }
-        if (!probe.isReachable()) {
-            return ServerClauses.failsProbe(probe.note());
+
+        private static Finding of(State state, String problem) {
+            return new Finding(state, problem, 0, 0);
         }
-        if (probe.source() == null || !probe.receiving() || !probe.server().isReplicating()) {
-            return ServerClauses.NOT_REPLICATING;
+    }
+
+    /**
+     * Judges each monitored server, in the cluster's order.
+     *
+     * @param draining see {@link io.heliograph.daemon.ha.topology.FormerMasters#draining}
+     */
+    public Map<HostPort, Finding> judge(Set<HostPort> draining, long maxLagMillis) {
+        Candidates candidates =
+                Candidates.forSwitchover(cluster, Divergence.withErrantTransactions(cluster, view), millis);
+        Predicate<HostPort> hasDiverged = server -> candidates.has(server, Blocker.Kind.ERRANT_TRANSACTIONS);
+        Map<HostPort, Finding> findings = new LinkedHashMap<>();
+        for (HostPort server : cluster.servers()) {
+            String exclusion = exclusion(server, draining);
+            findings.put(
+                    server,
+                    exclusion.isEmpty()
+                            ? judgeChain(server, hasDiverged, maxLagMillis)
+                            : Finding.of(State.EXCLUDED, exclusion));
         }
-        if (hasDiverged) {
-            return ServerClauses.ERRANT_OR_SKIPPED;
+        return findings;
+    }
+
+    /** Judges only whether a server replicates, with whatever lag. That is cheap enough for every probe. */
+    public Finding judgeReplication(HostPort server) {
+        return judgeChain(server, unused -> false, Long.MAX_VALUE);
+    }
+
+    private HostPort master() {
+        return cluster.master().address();
+    }
+
+    private String exclusion(HostPort server, Set<HostPort> draining) {
+        if (server.equals(master())) {
+            return ConditionText.isMaster(server);
+        } else if (cluster.isInMaintenance(server, millis)) {
+            return ConditionText.inMaintenance(
+                    server, Blocker.until(cluster.restrictions().pausedUntil(server)));
+        } else if (cluster.roles().isOutOfService(server)) {
+            return ConditionText.unfitForReads(true, server, RebuildText.outOfService(cluster.roles(), server));
+        } else if (view.isSecondAddress(server)) {
+            return ConditionText.unfitForReads(true, server, ServerClauses.IS_SECOND_ADDRESS);
         }
+        return draining.contains(server) ? ConditionText.unfitForReads(true, server, ServerClauses.DRAINING) : "";
+    }
+
+    /** The intermediate masters count, because a server reports no lag for what they have not applied. */
+    private Finding judgeChain(HostPort server, Predicate<HostPort> hasDiverged, long maxLagMillis) {
+        Set<HostPort> path = new HashSet<>();
+        long lagMillis = 0;
+        long ageMillis = view.get(server).ageMillis();
+        HostPort link = server;
+        while (cluster.servers().contains(link) && path.add(link)) {
+            ProbeResult probe = view.get(link);
+            Finding own = judgeLink(probe, hasDiverged.test(link), maxLagMillis);
+            if (own.state() != State.CURRENT) {
+                boolean isItself = link.equals(server);
+                return new Finding(
+                        isItself || own.state() != State.FAULTY ? own.state() : disconnected(view.get(server)),
+                        ConditionText.unfitForReads(isItself, link, own.problem()),
+                        0,
+                        probe.ageMillis());
+            }
+            lagMillis = Math.max(lagMillis, own.lagMillis());
+            link = Objects.requireNonNull(probe.source());
+            if (link.equals(master())) {
+                return new Finding(State.CURRENT, "", lagMillis, ageMillis);
+            }
+        }
+        return new Finding(
+                disconnected(view.get(server)), ConditionText.notBelowMaster(server, master()), 0, ageMillis);
+    }
+
+    /** Judges one server without its sources. The problem is a clause, which lacks the server's name. */
+    private Finding judgeLink(ProbeResult probe, boolean hasDiverged, long maxLagMillis) {
         int lag = probe.server().lagSeconds();
-        if (lag < 0) {
-            return ServerClauses.LAG_UNKNOWN;
+        if (probe.state() == ProbeResult.State.NOT_PROBED || probe.ageMillis() > ClusterView.FRESH.toMillis()) {
+            return Finding.of(State.UNKNOWN, ServerClauses.NOT_PROBED_RECENTLY);
+        } else if (!probe.isReachable()) {
+            return Finding.of(State.FAULTY, ServerClauses.failsProbe(probe.note()));
+        } else if (Replicas.isPromoted(probe)) {
+            return Finding.of(State.FAULTY, ServerClauses.NOT_REPLICATING);
+        } else if (hasDiverged) {
+            return Finding.of(State.FAULTY, ServerClauses.ERRANT_OR_SKIPPED);
+        } else if (probe.source() == null
+                || !probe.receiving()
+                || !probe.server().isReplicating()) {
+            return Finding.of(disconnected(probe), ServerClauses.NOT_REPLICATING);
+        } else if (lag < 0) {
+            return Finding.of(disconnected(probe), ServerClauses.LAG_UNKNOWN);
+        } else if (lag * 1000L > maxLagMillis) {
+            return Finding.of(State.LAGGING, ServerClauses.behind(lag));
         }
-        return lag * 1000L > maxLagMillis ? ServerClauses.behind(lag) : "";
+        return new Finding(State.CURRENT, "", lag * 1000L, 0);
+    }
+
+    /** The state of a replica that does not get the master's transactions, as this probe has shown. */
+    private State disconnected(ProbeResult probe) {
+        ProbeResult master = view.get(master());
+        // the master of a standby cluster is read-only, and replicates
+        boolean isProbedAsWorking = master.writable() || master.receiving();
+        boolean servesOtherReplicas = view.isHeardByReplica(master())
+                && (master.state() == ProbeResult.State.FAILED
+                        || master.history().sentMillis()
+                                < Math.min(probe.sinceMillis(), 2 * ClusterView.FRESH.toMillis()));
+        // a replica can notice the master's death before the next probe of the master does
+        boolean isMasterProbedSince = master.ageMillis() <= probe.sinceMillis();
+        if (cluster.isDemoting() || !isMasterProbedSince || !(isProbedAsWorking || servesOtherReplicas)) {
+            return State.ORPHANED;
+        }
+        return hasNewMaster() ? State.REPOINTING : State.DISCONNECTED;
+    }
+
+    /** Whether the replicas still have time to follow. The clock may be behind that of the node that published. */
+    private boolean hasNewMaster() {
+        Tenure.FormerMaster former = cluster.formerMaster();
+        return former != null && Math.abs(millis - former.replacedAt()) < REPOINT_TIME.toMillis();
     }
 }

@@ -2,9 +2,11 @@ package io.heliograph.daemon.ha.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
+import io.heliograph.command.Placement;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.ha.model.ClusterStatus;
@@ -13,9 +15,12 @@ import io.heliograph.daemon.ha.sim.SimServer;
 import io.heliograph.daemon.ha.sim.SimServers;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -143,5 +148,35 @@ class ControllerTest {
         node.runFor(ProbeScheduler.TICK.multipliedBy(2));
 
         assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
+    }
+
+    @Test
+    @Tag("ci")
+    void when_a_thousand_healthy_clusters_have_published_their_replicas_then_not_even_a_new_leader_commits() {
+        node.setPolicy("orders", FailoverPolicy.NONE);
+        Function<Call<?>, Object> probes = node.environment;
+        for (int i = 0; i < 1_000; i++) {
+            node.add("c" + i, Monitoring.Kind.MYSQL, SERVERS);
+            node.configure(
+                    "c" + i,
+                    new ClusterSettings(Monitoring.Kind.MYSQL, SERVERS, FailoverPolicy.NONE, Placement.NONE, 10_000));
+        }
+        node.environment = call ->
+                call instanceof Call.AskPeers ask ? Collections.nCopies(3, node.ask(ask.query())) : probes.apply(call);
+        node.restart();
+        node.setLeader(true);
+        node.runFor(Duration.ofSeconds(60));
+        assertThat(IntStream.range(0, 1_000)).allSatisfy(i -> assertThat(node.state()
+                        .desired()
+                        .replicaList("c" + i)
+                        .orElseThrow()
+                        .replicas())
+                .hasSize(SERVERS.size() - 1));
+        long lastIndex = node.state().lastIndex();
+
+        node.restart();
+        node.runFor(Duration.ofSeconds(70));
+
+        assertThat(node.state().lastIndex()).isEqualTo(lastIndex);
     }
 }

@@ -69,6 +69,7 @@ final class VirtualNode {
                 Set.of(logins),
                 Duration.ofSeconds(5),
                 blankAfter,
+                "mysql/replicas",
                 Set.of(),
                 Duration.ofSeconds(30),
                 FailoverLimit.DEFAULT,

@@ -64,7 +64,8 @@ class RankingTest {
                 new Placement(dataCentres, List.of(preferred), false),
                 List.of(),
                 List.of(),
-                RoleState.NONE);
+                RoleState.NONE,
+                0);
         Ranking ranking = new Ranking(
                 new RegisteredCluster(
                         "orders",

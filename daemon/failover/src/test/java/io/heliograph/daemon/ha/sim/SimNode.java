@@ -180,6 +180,7 @@ final class SimNode {
                         Set.of(sim.setup.kind()),
                         sim.setup.replicaInterval,
                         sim.setup.blankAfter,
+                        "mysql/replicas",
                         sim.setup.hooksOn(index),
                         Duration.ofMillis(SimHooks.TIMEOUT_MILLIS),
                         sim.setup.limit,

@@ -61,7 +61,10 @@ class ReadTrafficTest {
                         List.of(new FailoverRestrictions.Pause(DB2, MAINTENANCE_UNTIL, "", "")), 0, null, 0),
                 false,
                 Tenure.NONE);
-        return ReadTraffic.problem(cluster, server, Replicas.view(cluster, view), Set.of(), 5_000, millis);
+        return new ReadTraffic(cluster, Replicas.view(cluster, view), millis)
+                .judge(Set.of(), 5_000)
+                .get(server)
+                .problem();
     }
 
     @Test
@@ -103,6 +106,6 @@ class ReadTrafficTest {
         view.put(DB2, replica("two", DB3, WRITTEN, true, 0));
         assertThat(problem(DB3, 0)).contains("does not replicate from the master");
         view.put(DB2, replica("two", HostPort.parse("db9:3306"), WRITTEN, true, 0));
-        assertThat(problem(DB3, 0)).startsWith("its source db9:3306");
+        assertThat(problem(DB3, 0)).contains("does not replicate from the master");
     }
 }

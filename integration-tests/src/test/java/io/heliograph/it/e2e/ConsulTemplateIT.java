@@ -46,6 +46,7 @@ class ConsulTemplateIT {
     private static final String GUIDE = "docs/how-to/connect/consul-template.md";
     private static final String CLUSTER = "/v1/clusters/orders";
     private static final String ORDERS_KEY = "mysql/master/orders";
+    private static final String REPLICAS_KEY = "mysql/replicas/orders";
     private static final String USERS_KEY = "mysql/master/users";
     private static final Duration SOON = Patience.seconds(30);
 
@@ -212,6 +213,71 @@ class ConsulTemplateIT {
         assertThat(ProxyClient.masterAt(proxy.users())).contains(first.address());
     }
 
+    /** Uses the default probe interval and the default lag. */
+    @Test
+    void when_replicas_lag_die_and_join_and_the_master_fails_over_then_reads_continue() throws Exception {
+        startCluster(4, Map.of("interval", "5s"));
+        configure(Map.of("autoFailover", true, "publishReplicas", true, "noPromote", List.of(address(3))));
+        Proxy writes = startProxy(centres.consul("dc3"), recipe());
+        startWriter("recipe", writes);
+        ProxyClient toMaster = awaitConnection(writes.users());
+        int port = FreePorts.next();
+        closeLater(launcher.start(
+                centres.consul("dc3"),
+                Documentation.blocks(GUIDE, "hcl").get(0),
+                Documentation.blocks(GUIDE, "haproxy").get(2).replace(":3316\n", ":" + port + "\n")));
+        ReadingApplication reader = closeLater(new ReadingApplication(port));
+        expectReadsOn(reader, 2, 3, 4);
+
+        databases.run(3, "stop slave", "change master to master_delay = 600", "start slave");
+        expectReadsOn(reader, 2, 4);
+        assertThat(topology().findValuesAsText("readBlocker"))
+                .anyMatch(blocker -> blocker.startsWith(address(3)) && blocker.endsWith("behind"));
+
+        long killed = System.nanoTime();
+        databases.server(4).stop();
+        awaitList(2);
+        Duration listedWhileDead = Duration.ofNanos(System.nanoTime() - killed);
+        expectReadsOn(reader, 2);
+
+        databases.add();
+        databases.createAdmin(5);
+        String position = databases.query(1, "select @@gtid_binlog_pos");
+        assertThat(databases.query(5, "select master_gtid_wait('" + position + "', 60)"))
+                .isEqualTo("0");
+        configure(Map.of("addServers", List.of(address(5)), "removeServers", List.of(address(4))));
+        expectReadsOn(reader, 2, 5);
+        assertThat(toMaster.isClosedWithin(Duration.ofSeconds(1))).isFalse();
+
+        killMaster(1);
+        int master = awaitMasterOtherThan(1);
+        expectReadsOn(reader, master == 2 ? 5 : 2);
+        expectWritesOn(master);
+
+        configure(Map.of("publishReplicas", false));
+        eventually(
+                "reads on the master", () -> assertThat(reader.recentServers()).containsOnly(address(master)));
+        assertThat(centres.consul("dc3").get(REPLICAS_KEY)).isEmpty();
+        System.out.printf("dead replica listed for %d ms; %s%n", listedWhileDead.toMillis(), reader);
+        assertThat(listedWhileDead).isLessThan(Patience.seconds(15));
+        assertThat(reader.longestGap()).isLessThan(Patience.seconds(3));
+    }
+
+    private List<String> awaitList(int... servers) {
+        List<String> addresses =
+                IntStream.of(servers).mapToObj(this::address).sorted().toList();
+        await("the list in every store").atMost(Patience.seconds(90)).untilAsserted(() -> assertThat(DataCentres.IDS)
+                .allSatisfy(
+                        id -> assertThat(centres.consul(id).get(REPLICAS_KEY)).contains(String.join(",", addresses))));
+        return addresses;
+    }
+
+    private void expectReadsOn(ReadingApplication reader, int... servers) {
+        List<String> listed = awaitList(servers);
+        eventually(
+                "reads on " + listed, () -> assertThat(reader.recentServers()).hasSameElementsAs(listed));
+    }
+
     // ---- proxies
 
     private static String recipe() {
@@ -300,7 +366,7 @@ class ConsulTemplateIT {
         }
         databases.createApplication();
         Map<String, Object> topology = new HashMap<>(topologySettings);
-        topology.put("interval", "1s");
+        topology.putIfAbsent("interval", "1s");
         topology.put("mysql", MariaDbReplicas.login(MariaDbReplicas.MONITOR));
         topology.put("admin", MariaDbReplicas.login(MariaDbReplicas.ADMIN));
         topology.put("replication", MariaDbReplicas.replicationLogin());

@@ -18,6 +18,8 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -71,6 +73,16 @@ class PostgresTopologyIT {
                         .isEqualTo(value));
     }
 
+    private static void awaitReplicaList(HeliographGroup group, PostgresServer... replicas) {
+        String list = Stream.of(replicas).map(PostgresServer::address).sorted().collect(Collectors.joining(","));
+        await("the replica list").atMost(SOON).untilAsserted(() -> assertThat(group.awaitLeader()
+                        .get("/v1/kv/mysql/replicas/pg")
+                        .body()
+                        .path("value")
+                        .asText())
+                .isEqualTo(list));
+    }
+
     /** The result of dc1's last probe of a server. */
     private static JsonNode lastProbe(HeliographGroup group, PostgresServer server) {
         for (JsonNode each : topology(group).path("servers")) {
@@ -115,6 +127,11 @@ class PostgresTopologyIT {
                         .containsOnlyOnce("false")
                         .hasSize(3));
 
+                group.awaitLeader()
+                        .patch("/v1/clusters/pg", Map.of("publishReplicas", true))
+                        .orThrow();
+                awaitReplicaList(group, first, second);
+
                 one.pause();
                 awaitField(group, "condition", "unreachable-master");
                 one.resume();
@@ -122,6 +139,14 @@ class PostgresTopologyIT {
 
                 one.stop();
                 awaitField(group, "condition", "dead-master");
+                await("reads without a master")
+                        .during(Duration.ofSeconds(8))
+                        .atMost(SOON)
+                        .until(() -> group.awaitLeader()
+                                        .get("/health/replica/pg/" + first.address())
+                                        .status()
+                                == 200);
+                awaitReplicaList(group, first, second);
                 String command = group.awaitLeader()
                         .get("/v1/status")
                         .orThrow()
@@ -139,6 +164,8 @@ class PostgresTopologyIT {
                 System.out.printf(
                         "PostgreSQL: published %d ms after the first replica was repointed%n",
                         (System.nanoTime() - started) / 1_000_000);
+
+                awaitReplicaList(group, three);
 
                 one.restart(); // writable, on the old timeline
                 awaitField(group, "condition", "split-brain");

@@ -68,24 +68,24 @@ done
 [ "$lint$build" != yesno ] || usage_error "--lint excludes --no-build"
 
 # A tag names the suite of a test, and the earlier tier wins. Without such a tag, a unit test is in quick and an integration test in
-# interfaces, so every test is in a suite. A random simulation is in two: quick runs a few of its histories, and its own suite many.
+# interfaces, so every test is in a suite. A simulation with the tag random is in two: ci runs a few of its histories, and its own suite many.
 suite="${suite:-quick}"
-unit_tags="$suite & !ci & (simulation | !quick)"
+unit_tags="$suite & !ci & !quick"
 integration_tags="$suite & !quick & !ci"
 case "$suite" in
   quick)
     servers=(consul zookeeper mariadb)
-    unit_tags='quick | (!ci & (simulation | !(ha | raft | stores | interfaces)))'
+    unit_tags='quick | !(ci | ha | raft | stores | interfaces)'
     integration_tags=quick
     ;;
   ci)
-    servers=(consul zookeeper etcd mariadb postgresql pgbouncer mysql-8.4 mysql-9 chromium promtool openssl)
-    unit_tags='ci & !quick'
+    servers=(consul zookeeper etcd mariadb postgresql mysql-8.4 chromium promtool openssl)
+    unit_tags='(ci | random) & !quick'
     integration_tags='ci & !quick'
     ;;
   ha) servers=(mariadb mariadb-11.8 postgresql mysql-8.0 mysql-8.4 mysql-9 mariadb-backup mysqlbinlog sshd chromium openssl curl cc) ;;
   raft) servers=(consul zookeeper mariadb postgresql openssl) ;;
-  stores) servers=(consul zookeeper etcd kubernetes mariadb postgresql mysql-9 openssl) ;;
+  stores) servers=(consul zookeeper etcd kubernetes mariadb postgresql pgbouncer mysql-9 openssl) ;;
   interfaces)
     servers=(consul consul-template mariadb postgresql haproxy pgbouncer chromium prometheus kubernetes openssl curl jq etcd patroni repmgr)
     integration_tags='!(quick | ci | ha | raft | stores)'

@@ -31,7 +31,7 @@ public final class Seeds {
      * The number of histories that a simulation runs. {@code -Dtests.histories} is {@code few} (the default),
      * {@code many}, or a number.
      *
-     * @param few the number for the first tier
+     * @param few the number for the suite ci
      * @param many the number for the nightly run
      */
     public static int histories(int few, int many) {

@@ -28,12 +28,14 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Very large responses, and responses without an end, for the stores that speak HTTP. */
+@Tag("ci")
 class HostileResponsesTest {
     private static final Owner OWNER = new Owner("orders");
     private static final Duration TIMEOUT = Patience.seconds(30);

@@ -24,11 +24,13 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Replays logs that earlier builds have written, in the format of {@link io.heliograph.testing.LogRecorder}. */
+@Tag("ci")
 class RecordedLogsTest {
 
     private static final Path LOGS = Path.of("src", "test", "resources", "recorded-logs");

@@ -30,9 +30,11 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.IntRange;
 
 /** Random histories of commands. There are few names, and their keys overlap, so that commands conflict often. */
+@Tag("ci")
 class StateMachinePropertiesTest {
 
     private static final List<String> ALIASES = List.of("a", "b", "hostname", "port");

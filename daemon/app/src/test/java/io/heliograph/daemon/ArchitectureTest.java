@@ -47,9 +47,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Enforces the dependencies between packages that {@code docs/design/architecture.md} documents, in all modules. */
+@Tag("ci")
 class ArchitectureTest {
 
     private static final String ROOT = "io.heliograph.";

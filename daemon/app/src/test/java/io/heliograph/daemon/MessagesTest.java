@@ -26,6 +26,7 @@ import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
  * need not assert on sentences, and a review shows every new wording. {@code -Dheliograph.write-messages=true} updates
  * the file.
  */
+@Tag("ci")
 class MessagesTest {
 
     private static final Path GOLDEN = Path.of("src", "test", "resources", "golden", "messages.txt");

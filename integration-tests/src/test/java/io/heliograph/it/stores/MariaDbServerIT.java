@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("standalone")
-@Tag("ci")
+@Tag("stores")
 class MariaDbServerIT extends SqlServerContract {
 
     private final MariaDbServer database = MariaDbServer.start();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("standalone")
-@Tag("ci")
+@Tag("stores")
 class MySqlServerIT extends SqlServerContract {
 
     private final MySqlServer database = MySqlServer.start();

@@ -5,7 +5,7 @@ import io.heliograph.it.servers.RealServer;
 import org.junit.jupiter.api.Tag;
 
 @Tag("standalone")
-@Tag("ci")
+@Tag("stores")
 class MySqlStoreIT extends SqlStoreContract {
 
     private final MySqlServer database = MySqlServer.start();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("standalone")
-@Tag("ci")
+@Tag("stores")
 class PostgresServerIT extends SqlServerContract {
 
     private final PostgresServer database = PostgresServer.start();

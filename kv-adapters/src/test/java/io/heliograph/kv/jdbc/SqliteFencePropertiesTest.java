@@ -22,10 +22,12 @@ import net.jqwik.api.Combinators;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
+import net.jqwik.api.Tag;
 import net.jqwik.api.lifecycle.AfterContainer;
 import net.jqwik.api.lifecycle.BeforeContainer;
 
 /** Compares the store with a simple model, a map of revisions, for random batches. */
+@Tag("ci")
 class SqliteFencePropertiesTest {
 
     private static final String[] SUFFIXES = {"", "/hostname", "/port"};

@@ -64,6 +64,7 @@ class SimulationTest {
                 .newInstance(scratch);
     }
 
+    @Tag("random")
     @Tag("simulation")
     @Tag("raft")
     @Test

@@ -37,12 +37,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code apply} and {@code cluster export} against a node with a real HTTP server. */
+@Tag("ci")
 class ApplyCommandTest {
 
     private static final HostPort DB1 = HostPort.parse("db1:3306");

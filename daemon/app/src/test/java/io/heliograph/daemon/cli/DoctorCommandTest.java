@@ -27,6 +27,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +39,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@code heliograph doctor} against a fake MariaDB master with two replicas. {@code DoctorIT} runs its output on real
  * servers.
  */
+@Tag("ci")
 class DoctorCommandTest {
 
     private static final String SQL = "generate sql orders --user helio --user repl";

@@ -13,9 +13,11 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Server verification and client certificates. */
+@Tag("ci")
 class HttpsTest {
 
     private static final Path FILES = Path.of("../core/src/test/resources/tls");

@@ -27,11 +27,13 @@ import org.awaitility.core.ThrowingRunnable;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What dc1 reports about the Consul of dc3. The fixture dates its changes to 1970, so they are overdue. */
+@Tag("ci")
 class OldMastersTest {
 
     private final FakeStore consul = new FakeStore();

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.Tag;
 import net.jqwik.api.constraints.CharRange;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
@@ -20,6 +21,7 @@ import net.jqwik.api.lifecycle.AfterContainer;
 import net.jqwik.api.lifecycle.BeforeContainer;
 
 /** Any file either loads or is rejected with a list of problems. */
+@Tag("ci")
 class ConfigurationFuzzTest {
 
     /** Never changed: the loader resolves the host of {@code http.listen}, and tests must not use DNS. */

@@ -5,6 +5,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the histories of {@link Simulation} that {@link Seeds} chooses. */
+@Tag("random")
 @Tag("simulation")
 @Tag("stores")
 class DeliverySimulationTest {

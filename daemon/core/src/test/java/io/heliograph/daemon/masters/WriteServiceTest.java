@@ -36,6 +36,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class WriteServiceTest {
 
     private static final HostPort DB1 = HostPort.parse("db1:3306");
@@ -403,7 +404,6 @@ class WriteServiceTest {
                 .satisfies(cluster -> assertThat(cluster.master().address()).isEqualTo(DB2));
     }
 
-    @Tag("ci")
     @Test
     void when_there_is_no_leader_then_nothing_is_appended() {
         state.setMaster("a", "db1:3306");

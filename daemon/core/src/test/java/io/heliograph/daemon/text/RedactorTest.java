@@ -9,12 +9,14 @@ import io.heliograph.testing.Patience;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Secrets whose value the node does not know. {@code DebugCommandTest} covers the configured ones. */
+@Tag("ci")
 class RedactorTest {
 
     private static String shared(String text) {

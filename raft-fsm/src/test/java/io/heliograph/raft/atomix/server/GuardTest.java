@@ -34,6 +34,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
@@ -45,6 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Sends messages to one real node in orders in which the library alone breaks a rule of Raft. See docs/design/guard.md.
  */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("ci")
 class GuardTest {
 
     @TempDir

@@ -37,6 +37,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
@@ -47,6 +48,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * The preflight checks against a fake master and two replicas, and whether the controller carries out what they allow.
  */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("ci")
 class ReparentPlannerTest {
 
     private static final Duration SOON = Patience.seconds(20);

@@ -39,6 +39,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class ApiServerTest {
 
     @Test
@@ -227,7 +228,6 @@ class ApiServerTest {
         return Duration.ofNanos(System.nanoTime() - started);
     }
 
-    @Tag("ci")
     @Test
     void when_a_head_arrives_too_slowly_then_its_connection_is_closed_and_idle_ones_stay_open() throws Exception {
         int port = FreePorts.next();
@@ -316,7 +316,6 @@ class ApiServerTest {
         }
     }
 
-    @Tag("ci")
     @Test
     void when_the_next_part_of_a_list_is_slow_to_create_then_the_client_is_not_disconnected() throws Exception {
         int port = FreePorts.next();

@@ -34,6 +34,7 @@ import java.util.Set;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLHandshakeException;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -42,6 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The HTTP server with TLS. Its certificate is for 127.0.0.1, and signed by a test CA. */
 @Isolated("captures the log of the whole JVM")
+@Tag("ci")
 class HttpsConnectorTest {
 
     private static final Duration SOON = Patience.seconds(10);

@@ -20,12 +20,14 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Dry runs against a running controller, each compared with what the real request does next. {@link AbortApiTest} has
  * those of abort.
  */
+@Tag("ci")
 class DryRunsTest {
 
     private static final String ORDERS = "/v1/clusters/orders";

@@ -22,12 +22,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Compares {@code openapi.yaml} with the routes and the request records. The test client validates the responses of all
  * API tests; this one makes sure that the schemas are strict, and that no operation is left out.
  */
+@Tag("ci")
 class OpenApiTest {
 
     /** Operations that have responded with a success. */

@@ -20,8 +20,10 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class TokensApiTest {
 
     private static final Token ADMIN = new Token(Role.ADMIN, SecretHash.ofGenerated("secret"));

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Writes that wait for their delivery to three nodes. */
+@Tag("ci")
 class WriteHandlerTest {
 
     private static final Duration SOON = Patience.seconds(10);
@@ -178,7 +179,6 @@ class WriteHandlerTest {
     }
 
     @Test
-    @Tag("ci")
     void when_the_limit_of_waits_is_reached_then_more_are_rejected_unwritten_and_a_stop_ends_all_waits()
             throws Exception {
         List<CompletableFuture<Reply>> replies = new ArrayList<>();

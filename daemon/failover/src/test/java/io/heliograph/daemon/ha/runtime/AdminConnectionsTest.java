@@ -25,11 +25,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Operations on fake databases, which inject faults that real servers show only rarely. */
+@Tag("ci")
 class AdminConnectionsTest {
 
     private static final Logins LOGINS = server -> new DatabaseLogin("helio", "any", null, false);

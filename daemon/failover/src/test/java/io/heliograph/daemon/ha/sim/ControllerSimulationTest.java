@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
  */
 class ControllerSimulationTest {
 
+    @Tag("random")
     @Tag("simulation")
     @Tag("ha")
     @Test
@@ -23,6 +24,7 @@ class ControllerSimulationTest {
         check(Profile.ORDINARY, Seeds.histories(5, 500));
     }
 
+    @Tag("random")
     @Tag("simulation")
     @Tag("ha")
     @Test
@@ -30,6 +32,7 @@ class ControllerSimulationTest {
         check(Profile.MIXED, Seeds.histories(4, 400));
     }
 
+    @Tag("random")
     @Tag("simulation")
     @Tag("ha")
     @Test
@@ -37,6 +40,7 @@ class ControllerSimulationTest {
         check(Profile.CRASHES, Seeds.histories(2, 200));
     }
 
+    @Tag("random")
     @Tag("simulation")
     @Tag("ha")
     @Test
@@ -44,6 +48,7 @@ class ControllerSimulationTest {
         check(Profile.LOST_COMMITS, Seeds.histories(2, 200));
     }
 
+    @Tag("random")
     @Tag("simulation")
     @Tag("ha")
     @Test
@@ -51,6 +56,7 @@ class ControllerSimulationTest {
         check(Profile.RELAY_LOGS, Seeds.histories(2, 200));
     }
 
+    @Tag("random")
     @Tag("simulation")
     @Tag("ha")
     @Test

@@ -18,6 +18,7 @@ class PromotionSimulationTest {
     /** With fewer promotions, their share is a matter of chance. */
     private static final int SAMPLE = 100;
 
+    @Tag("random")
     @Tag("simulation")
     @Tag("ha")
     @Test

@@ -7,12 +7,14 @@ import io.heliograph.command.Step;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Switchovers, and the operator's abort. */
+@Tag("ci")
 class SwitchoverScenarioTest extends Scenario {
 
     private void switchToDb2() {

@@ -8,8 +8,10 @@ import io.heliograph.daemon.ha.control.Query;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.format.RecordCodec;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("ci")
 class WireTest extends Scenario {
 
     @Test

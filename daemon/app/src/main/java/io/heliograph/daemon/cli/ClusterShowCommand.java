@@ -50,8 +50,9 @@ final class ClusterShowCommand extends ClientCommand {
             printOperation(topology);
             topology.path("rebuilds").forEach(this::printRebuild);
             printCandidates(topology);
-            topology.path("servers").forEach(this::printReadBlocker);
+
             printServers(new ReplicationTree(topology));
+            topology.path("servers").forEach(this::printReadBlocker);
         }
         return ExitCodes.DONE;
     }
@@ -98,7 +99,8 @@ final class ClusterShowCommand extends ClientCommand {
     private void printReadBlocker(JsonNode server) {
         String blocker = server.path("readBlocker").asText();
         if (!blocker.isEmpty()) {
-            printLine("no reads on " + server.path("server").asText() + ": " + blocker);
+            String address = server.path("server").asText();
+            printLine((blocker.startsWith(address + " ") ? "no reads: " : "no reads on " + address + ": ") + blocker);
         }
     }
 

@@ -26,7 +26,7 @@ function serverCard(server, topology, denied) {
     [topology.monitoring.kind === "mysql" ? "GTID" : "WAL", server.position && html`<code>${server.position}</code>`],
     ["Lag", !isMaster && server.lagSeconds !== null && duration(server.lagSeconds * 1000)],
     ["Semi-sync", server.semiSync],
-    ["No reads", server.readBlocker],
+    ["Serves reads", server.servesReads ? "yes" : server.readBlocker && `no: ${server.readBlocker}`],
     ["Errant", server.errantTransactions ? html`<code>${server.errantTransactions}</code>` : !isMaster && server.position && server.errantTransactions === null && topology.monitoring.kind === "mysql" && "unknown"],
     ["Maintenance", maintenance && html`${until(maintenance.until)} ${maintenance.reason}`],
     // a fault is explained once, above the diagram
@@ -44,7 +44,6 @@ function serverCard(server, topology, denied) {
         : button("Maintenance…", denied, () => actions.beginMaintenance(topology.alias, server.server), "small")}
       ${hasReplicaActions ? button("Promote…", denied, () => actions.reparent(topology, promotion, server.server), "small") : nothing}
       ${hasReplicaActions ? button("Rebuild…", denied, () => actions.rebuild(topology, server.server), "small") : nothing}
-      ${server.servesReads ? html`<span class="tag">serves reads</span>` : nothing}
       ${topology.monitoring.prefer.includes(server.server) ? html`<span class="tag">preferred</span>` : nothing}
       ${topology.monitoring.noPromote.includes(server.server) ? html`<span class="tag excluded">never promoted</span>` : nothing}
     </div>

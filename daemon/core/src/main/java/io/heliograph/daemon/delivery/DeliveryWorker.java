@@ -326,6 +326,13 @@ final class DeliveryWorker {
         if (result instanceof Delivered || result instanceof AlreadyCurrent) {
             settleAccepted(write, result, wasRefused);
         } else if (result instanceof Rejected rejected) {
+            if (!wasRefused && !write.set.isDeletion()) {
+                LOG.warn(
+                        "Store {} rejects the replica list {}: {}; retrying",
+                        store.name(),
+                        head.name,
+                        rejected.reason());
+            }
             // turning the option off must end the warning in a store that has never allowed the list
             head.listProblem = write.set.isDeletion() && head.delivered == null ? null : rejected.reason();
             park(write, PARKED_PAUSE);

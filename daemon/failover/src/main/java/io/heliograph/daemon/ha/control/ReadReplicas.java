@@ -211,15 +211,15 @@ final class ReadReplicas {
         List<HostPort> listed = listed(cluster);
         List<HostPort> next = new ArrayList<>();
         tracked.isUnsettled = false;
-        judge(cluster, view, cluster.monitoring().orElseThrow().maxReplicaLagMillis())
-                .forEach((server, finding) -> {
-                    ReadHistory history = tracked.historyOf(server);
-                    boolean isListed = listed.contains(server);
-                    if (history.advance(finding, isListed, context.moment())) {
-                        next.add(server);
-                    }
-                    tracked.isUnsettled |= isListed && finding.state() != ReadTraffic.State.CURRENT;
-                });
+        long maxLagMillis = cluster.monitoring().orElseThrow().maxReplicaLagMillis();
+        judge(cluster, view, maxLagMillis).forEach((server, finding) -> {
+            ReadHistory history = tracked.historyOf(server);
+            boolean isListed = listed.contains(server);
+            if (history.advance(finding, maxLagMillis, isListed, context.moment())) {
+                next.add(server);
+            }
+            tracked.isUnsettled |= isListed && finding.state() != ReadTraffic.State.CURRENT;
+        });
         return next;
     }
 

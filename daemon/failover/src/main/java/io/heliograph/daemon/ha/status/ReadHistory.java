@@ -50,11 +50,13 @@ public final class ReadHistory {
     }
 
     /** Advances the hysteresis by a finding, and returns whether the replica belongs on the list. */
-    public boolean advance(ReadTraffic.Finding finding, boolean isListed, Moment now) {
+    public boolean advance(ReadTraffic.Finding finding, long maxLagMillis, boolean isListed, Moment now) {
+        boolean mayReturn = mayReturnAt == null || now.isAfter(mayReturnAt);
         Moment probedAt = now.plus(Duration.ofMillis(-finding.ageMillis()));
         return switch (finding.state()) {
             case EXCLUDED -> false;
-            case UNKNOWN, ORPHANED -> isListed;
+            case UNKNOWN -> isListed;
+            case ORPHANED -> isListed || (mayReturn && passesCheck(finding, maxLagMillis, false));
             case FAULTY -> {
                 // it may be in a crash loop, or out of connections
                 mayReturnAt = isListed ? now.plus(RETURN_AFTER) : mayReturnAt;
@@ -82,7 +84,7 @@ public final class ReadHistory {
                     behindSince = null;
                     currentAt = probedAt;
                 }
-                yield isListed || mayReturnAt == null || now.isAfter(mayReturnAt);
+                yield isListed || mayReturn;
             }
         };
     }

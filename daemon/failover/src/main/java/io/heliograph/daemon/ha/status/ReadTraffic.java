@@ -108,7 +108,9 @@ public record ReadTraffic(RegisteredCluster cluster, ClusterView view, long mill
         } else if (view.isSecondAddress(server)) {
             return ConditionText.unfitForReads(true, server, ServerClauses.IS_SECOND_ADDRESS);
         }
-        return draining.contains(server) ? ConditionText.unfitForReads(true, server, ServerClauses.DRAINING) : "";
+        return draining.contains(server) && view.isReachable(server)
+                ? ConditionText.unfitForReads(true, server, ServerClauses.DRAINING)
+                : "";
     }
 
     /** The intermediate masters count, because a server reports no lag for what they have not applied. */
@@ -149,6 +151,8 @@ public record ReadTraffic(RegisteredCluster cluster, ClusterView view, long mill
             return Finding.of(State.FAULTY, ServerClauses.NOT_REPLICATING);
         } else if (hasDiverged) {
             return Finding.of(State.FAULTY, ServerClauses.ERRANT_OR_SKIPPED);
+        } else if (probe.source() == null && !cluster.isReparenting()) {
+            return Finding.of(State.DISCONNECTED, ServerClauses.NOT_REPLICATING);
         } else if (probe.source() == null
                 || !probe.receiving()
                 || !probe.server().isReplicating()) {

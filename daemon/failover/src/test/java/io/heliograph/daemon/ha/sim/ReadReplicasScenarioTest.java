@@ -238,4 +238,16 @@ class ReadReplicasScenarioTest extends Scenario {
 
         sim.expect("both leave", 25_000, () -> listed().equals(List.of(sim.db(3).address())));
     }
+
+    @Test
+    void when_a_replica_stalls_while_the_master_is_dead_then_it_returns_after_a_minute() {
+        startPublishing(Setup.semiSync(MYSQL, 3).manual());
+        db1.kill();
+        sim.run(10_000);
+        last.freeze();
+        sim.expect("it leaves", 14_000, () -> !isListed(last));
+        last.thaw();
+
+        sim.expect("it returns", 70_000, () -> isListed(last) && passesAllChecks(last));
+    }
 }

@@ -2,7 +2,7 @@
 # Applications write through the proxies of three data centres, while databases fail over and everything else fails.
 #
 #   integration-tests/traffic.sh [--seed N] [--minutes M] [--semi-sync] [--no-fence] [--hook | --common | --reparent [--async] [--server S]]
-#                                [--picture FILE] [--logs DIRECTORY] [--no-build]
+#                                [--repeat N] [--picture FILE] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --endurance N [--seed N] [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --partition plain|query-timeout|shutdown [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --dark 2+1+1|2+2+1|1+1+1|1+1 [--server S] [--logs DIRECTORY] [--no-build]
@@ -12,24 +12,29 @@
 #
 #   --seed N     seed of the order of the failures; random by default, and printed on the first line
 #   --minutes M  duration, at most 60, fractions allowed; each kind of failure occurs at least once, which takes two to four minutes
+#   --repeat N   each kind of failure occurs at least N times, from 1 to 9; with --minutes 0, runs with the same seed
+#                have the same kinds of failure in the same order
 #   --semi-sync  the master acknowledges a row when a replica has received it
-#   --no-fence   the node of an isolated data centre does not blank its keys
+#   --no-fence   the node of an isolated data centre does not blank its keys, which is Heliograph's default
 #   --hook       the promotion script calls Heliograph, which otherwise detects the promotion
 #   --reparent   Heliograph runs the switchovers and failovers, without the promotion script; implies --semi-sync
 #   --async      with --reparent or --production: no semi-sync; a failover may lose the last five seconds before a master died
 #   --server S   with --reparent, --endurance, --partition, --dark, --pools or --production: mariadb (default), mariadb-11.8 (not with
 #                --endurance, --partition or --dark), mysql-8.0, mysql-8.4 or mysql-9
-#   --common     instead of Heliograph, the promotion script publishes the master, and HAProxy is reloaded
+#   --common     instead of Heliograph, the promotion script publishes the master to each Consul that it reaches
 #   --picture F  draw the first failover after a master is killed into this SVG file
 #   --logs D     keep the logs of the nodes in this directory
 #   --no-build   use the existing distribution and test classes
 #
-# The last line reads "acknowledged=… missing=… held=… wrong-rows=0 wrong-masters=0 scenarios=…".
+# The last line reads "acknowledged=… missing=… held=… misrouted=0 wrong-masters=0 scenarios=…".
 #
 #   missing     acknowledged rows that the old master had not replicated at a failover
 #   held        rows that were sent in time, but executed late because the server hung or was cut off
-#   wrong-rows  other rows that a server accepted more than half a second after the application's data centre had named another master,
-#               or none
+#   misrouted   other rows that a server accepted more than half a second after the application's data centre had named another master,
+#               or none. This checks the proxies: a row that follows a stale Consul is not misrouted
+#
+# Without --reparent, the line ends with "non-master-rows=…". These are the acknowledged rows that a server executed
+# while another server was the master, whatever the Consuls named. They do not fail the run.
 #
 # With --reparent, one more application writes directly to the server that is the master when a scenario begins, also while that server
 # is cut off. With --async, it avoids a master whose data centre is cut off, because nothing would fence that master.
@@ -41,7 +46,7 @@
 #   thawed        with --async: lost rows that a frozen master acknowledged within five seconds after it thawed, before a node fenced it;
 #                 they count as missing, but not in the two figures above
 #
-# The exit code is 0 if no row and no master was wrong, every kind of failure occurred, and everything recovered. With --reparent,
+# The exit code is 0 if no row was misrouted, no master was wrong, every kind of failure occurred, and everything recovered. With --reparent,
 # split-brain must be 0, too, and no acknowledged row may be lost, except for five seconds in each failover with --async.
 #
 # --endurance N kills, freezes or cuts off the master of a semi-sync cluster N times, with automatic failover and rebuild, and no operator.
@@ -94,6 +99,7 @@ distribution="$root/daemon/target/heliograph"
 classpath_file="$here/target/test-classpath.txt"
 seed=
 minutes=2
+repeat=1
 rounds=
 partition=
 layout=
@@ -120,8 +126,8 @@ fail() {
 
 while [ $# -gt 0 ]; do
   case "$1" in
-    --seed | --minutes | --endurance | --partition | --dark | --server | --picture | --logs | --steps | --rows | --former) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
-    --minutes | --picture | --no-fence | --hook | --common) scenario_option="$1" ;;&
+    --seed | --minutes | --repeat | --endurance | --partition | --dark | --server | --picture | --logs | --steps | --rows | --former) [ $# -ge 2 ] || fail "$1 needs a value; see --help" ;;&
+    --minutes | --repeat | --picture | --no-fence | --hook | --common) scenario_option="$1" ;;&
     --steps | --rows) production_option="$1" ;;&
     --endurance)
       [[ "$2" =~ ^([1-9][0-9]?|100)$ ]] || fail "--endurance must be a number from 1 to 100, not '$2'"
@@ -146,6 +152,7 @@ while [ $# -gt 0 ]; do
     --rows) rows="$2" && shift ;;
     --seed) seed="$2" && shift ;;
     --minutes) minutes="$2" && shift ;;
+    --repeat) repeat="$2" && shift ;;
     --server) server="$2" && shift ;;
     --picture | --logs) options+=("$1" "$(realpath -m "$2")") && shift ;;
     --semi-sync) semi_sync=yes ;;
@@ -212,6 +219,7 @@ fi
 [ -n "$seed" ] || seed="$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')"
 [[ "$seed" =~ ^[0-9]{1,18}$ ]] || fail "--seed must be a number, not '$seed'"
 [[ "$minutes" =~ ^([0-9]|[1-5][0-9]|60)(\.[0-9]{1,3})?$ ]] || fail "--minutes must be a number up to 60, not '$minutes'"
+[[ "$repeat" =~ ^[1-9]$ ]] || fail "--repeat must be a number from 1 to 9, not '$repeat'"
 PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
 [ "$(id -u)" -eq 0 ] || fail "needs root, for network namespaces"
 for tool in ip nft haproxy; do
@@ -256,4 +264,4 @@ fi
 run_in_hub "${launcher[@]}" -Xmx512m -XX:+UseSerialGC "-Dheliograph.home=$distribution" \
   -cp "$here/target/test-classes:$(cat "$classpath_file")" io.heliograph.it.traffic.TrafficRun \
   --seed "$seed" --minutes "$minutes" --semi-sync "$semi_sync" --practice "$practice" --fence "$fence" --server "$server" \
-  ${options[@]+"${options[@]}"} --namespaces "$prefix"
+  --repeat "$repeat" ${options[@]+"${options[@]}"} --namespaces "$prefix"

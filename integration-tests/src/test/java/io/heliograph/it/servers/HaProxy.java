@@ -53,12 +53,6 @@ public final class HaProxy implements AutoCloseable {
         process.signal("USR2");
     }
 
-    /** As {@link #reload()}, with another configuration. */
-    public void reload(String configuration) {
-        write(file, configuration);
-        reload();
-    }
-
     /** Sends SIGKILL. */
     public void kill() {
         process.kill();

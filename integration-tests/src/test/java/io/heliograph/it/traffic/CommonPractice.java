@@ -1,6 +1,5 @@
 package io.heliograph.it.traffic;
 
-import io.heliograph.it.servers.HaProxy;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.Executors;
@@ -10,88 +9,52 @@ import java.util.concurrent.TimeUnit;
 /**
  * The usual set-up without Heliograph, for comparison. The promotion script publishes the master to every Consul that
  * it reaches. Once a minute, one observer publishes each server that is writable and has no source, as orchestrator
- * does for masters with the alias of the cluster; the last one wins. HAProxy is reloaded after each change.
+ * does for masters with the alias of the cluster; the last one wins. HAProxy has the same configuration as with
+ * Heliograph.
  */
 final class CommonPractice implements Practice {
 
-    private static final String CONFIGURATION =
+    private static final String SERVICE =
             """
-            defaults
-              mode tcp
-              retries 0
-              timeout connect 1s
-              timeout client 8h
-              timeout server 8h
-            listen orders
-              bind %s
-              server master %s check inter 1s fall 3 on-marked-down shutdown-sessions
+            {"Node": "masters", "Address": "127.0.0.1",
+             "Service": {"Service": "orders-master", "Address": "%s", "Port": %d}}
             """;
 
     private final List<DataCentre> centres;
     private final Links links;
-    private final List<EntryRecorder> entries;
-    private final String[] configured;
     /** Where the promotion script ran last, and where the observer is. */
     private volatile DataCentre lastAt;
 
-    private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(2);
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
 
-    CommonPractice(List<DataCentre> centres, Links links, List<EntryRecorder> entries) {
+    CommonPractice(List<DataCentre> centres, Links links) {
         this.centres = centres;
         this.lastAt = centres.get(0);
         this.links = links;
-        this.entries = entries;
-        this.configured = new String[centres.size()];
     }
 
     @Override
     public void start(DataCentre master) {
         promoted(master, master);
-        timer.scheduleWithFixedDelay(this::reload, 0, 100, TimeUnit.MILLISECONDS);
+        centres.forEach(DataCentre::startProxy);
         timer.scheduleWithFixedDelay(this::observe, 1, 1, TimeUnit.MINUTES);
     }
 
     @Override
     public void promoted(DataCentre at, DataCentre master) {
         lastAt = at;
+        String service = SERVICE.formatted(DataCentre.host(master.number()), DataCentre.DATABASE_PORT);
         for (DataCentre centre : centres) {
             boolean isCut =
                     centre != at && (links.isCut(Links.Part.NODES, at) || links.isCut(Links.Part.NODES, centre));
             if (!isCut) {
                 try {
                     centre.consul().put(EntryRecorder.KEY, master.database().address());
+                    centre.consul().call("PUT", "/v1/catalog/register", service);
                 } catch (RuntimeException e) {
                     // this Consul is down, and the script does not retry
                 }
             }
-        }
-    }
-
-    private void reload() {
-        try {
-            reloadAll();
-        } catch (RuntimeException e) {
-            System.out.println("cannot reload HAProxy; trying again: " + e);
-        }
-    }
-
-    private void reloadAll() {
-        for (int i = 0; i < centres.size(); i++) {
-            List<EntryRecorder.Change> changes = entries.get(i).changes();
-            String master =
-                    changes.isEmpty() ? "" : changes.get(changes.size() - 1).master();
-            if (master.isEmpty() || master.equals(configured[i])) {
-                continue;
-            }
-            DataCentre centre = centres.get(i);
-            String configuration = CONFIGURATION.formatted(centre.proxyAddress(), master);
-            HaProxy proxy = centre.proxy();
-            if (proxy == null) {
-                centre.startProxy(configuration);
-            } else {
-                proxy.reload(configuration);
-            }
-            configured[i] = master;
         }
     }
 

@@ -1,6 +1,7 @@
 package io.heliograph.it.traffic;
 
 import io.heliograph.it.servers.ConsulServer;
+import io.heliograph.it.servers.Documentation;
 import io.heliograph.it.servers.HaProxy;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -91,8 +92,12 @@ final class DataCentre implements AutoCloseable {
         return consul;
     }
 
-    /** Listens for applications in {@link #proxyAddress}. */
-    void startProxy(String configuration) {
+    /** Starts HAProxy as in the guide. It follows this data centre's Consul, and listens at {@link #proxyAddress}. */
+    void startProxy() {
+        String configuration = Documentation.blocks("docs/how-to/connect/haproxy-consul.md", "haproxy")
+                .get(0)
+                .replace("127.0.0.1:3306", proxyAddress())
+                .replace("127.0.0.1:8600", host(number) + ":" + consul.dnsPort());
         proxy = HaProxy.start(inside, configuration, java.util.Map.of());
     }
 

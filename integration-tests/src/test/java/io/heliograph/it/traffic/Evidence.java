@@ -65,7 +65,7 @@ final class Evidence {
 
     private final List<EntryRecorder> entries;
     private final List<Window> windows = new ArrayList<>();
-    /** Why the run failed, apart from wrong rows and masters. */
+    /** Why the run failed, apart from misrouted rows and wrong masters. */
     private final List<String> problems = new ArrayList<>();
     /** Changes of the entry in each data centre. */
     private List<List<EntryRecorder.Change>> changes = List.of();
@@ -95,7 +95,7 @@ final class Evidence {
      * Reads everything and prints all figures. Call it once.
      *
      * @param isFenced whether an isolated node blanks its keys
-     * @param isControl whether wrong rows and masters are expected
+     * @param isControl whether misrouted rows and wrong masters are expected
      * @param maxDataLoss if Heliograph reparents, what a failover may lose; null otherwise
      * @return whether all checks passed
      */
@@ -133,23 +133,30 @@ final class Evidence {
         }
         List<Row> late = late();
         // sent in time, but the server hung or was cut off meanwhile; no proxy can cancel such a write
-        List<Row> wrong =
+        List<Row> misrouted =
                 late.stream().filter(row -> !isNamed(row, row.sentMicros())).toList();
-        wrong.stream()
+        misrouted.stream()
                 .limit(MAX_SHOWN)
                 .forEach(row -> System.out.printf(
-                        "wrong row: dc%d wrote to dc%d %s, named %s%n",
+                        "misrouted row: dc%d wrote to dc%d %s, named %s%n",
                         row.centre(), row.server(), during(row.atMicros()), entryAt(row)));
         int wrongMasters = wrongMasters();
         if (windows.size() < operator.scenarios().size()) {
             problems.add("not every scenario has run");
         }
-        String safety = maxDataLoss == null ? "" : checkSafety(maxDataLoss);
+        // only the promotion script records the exact time of a promotion
+        String safety = maxDataLoss == null ? " non-master-rows=" + reportNonMasterRows() : checkSafety(maxDataLoss);
         problems.forEach(problem -> System.out.println("problem: " + problem));
         System.out.printf(
-                "acknowledged=%d missing=%d held=%d wrong-rows=%d wrong-masters=%d scenarios=%d%s%n",
-                acknowledged, missing, late.size() - wrong.size(), wrong.size(), wrongMasters, windows.size(), safety);
-        return problems.isEmpty() && (isControl || (wrong.isEmpty() && wrongMasters == 0));
+                "acknowledged=%d missing=%d held=%d misrouted=%d wrong-masters=%d scenarios=%d%s%n",
+                acknowledged,
+                missing,
+                late.size() - misrouted.size(),
+                misrouted.size(),
+                wrongMasters,
+                windows.size(),
+                safety);
+        return problems.isEmpty() && (isControl || (misrouted.isEmpty() && wrongMasters == 0));
     }
 
     static long key(int centre, int number) {
@@ -359,6 +366,28 @@ final class Evidence {
         System.out.println("acknowledged, but not replicated before the failover: "
                 + (byScenario.isEmpty() ? "none" : byScenario.toString()));
         return missing;
+    }
+
+    /** Acknowledged rows that a server executed while another server was the master. */
+    private int reportNonMasterRows() {
+        TrueMasters masters = new TrueMasters();
+        operator.promotions().forEach(each -> masters.promoted(each.master().number(), each.atMicros()));
+        List<Row> rows = masters.writtenElsewhere(applications.stream()
+                .flatMap(application -> application.acknowledged().stream()
+                        .flatMap(row -> copies(application, row).stream().limit(1)))
+                .toList());
+        Map<String, Integer> byScenario = new TreeMap<>();
+        for (Row row : rows) {
+            String scenario = windows.stream()
+                    .filter(window -> window.contains(row.atMicros()))
+                    .map(window -> window.scenario().title())
+                    .findFirst()
+                    .orElse("between two scenarios");
+            byScenario.merge(scenario, 1, Integer::sum);
+        }
+        System.out.println(
+                "acknowledged by a server that was not the master: " + (rows.isEmpty() ? "none" : byScenario));
+        return rows.size();
     }
 
     /** Rows that a server accepted although the data centre of the application no longer named it. */

@@ -7,7 +7,6 @@ import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.TestCredentials;
 import io.heliograph.it.servers.Commands;
-import io.heliograph.it.servers.Documentation;
 import io.heliograph.it.servers.ProcessHost;
 import io.heliograph.it.servers.RebuildHooks;
 import io.heliograph.it.servers.TestDirectory;
@@ -144,7 +143,7 @@ final class HeliographPractice implements Practice {
             Files.writeString(
                     file,
                     """
-                    - { name: consul, type: consul, url: "%s", timeout: 2s%s }
+                    - { name: consul, type: consul, url: "%s"%s }
                     """
                             .formatted(
                                     centre.consul().url(),
@@ -172,7 +171,7 @@ final class HeliographPractice implements Practice {
         if (reparents) {
             enableAutoFailover();
         }
-        startProxies();
+        centres.forEach(DataCentre::startProxy);
     }
 
     /** Instead of {@link #start}, and without its proxies. The nodes can then drain an old master. */
@@ -202,7 +201,7 @@ final class HeliographPractice implements Practice {
             lastProblem = result.stderr();
             return result.exitCode() == 0;
         });
-        startProxies();
+        centres.forEach(DataCentre::startProxy);
     }
 
     /**
@@ -245,19 +244,6 @@ final class HeliographPractice implements Practice {
             }
         }
         await(START_TIMEOUT, () -> send("PUT", "/v1/clusters/orders", cluster.toString()));
-    }
-
-    private void startProxies() {
-        String configuration = Documentation.blocks("docs/how-to/connect/haproxy-consul.md", "haproxy")
-                .get(0);
-        for (DataCentre centre : centres) {
-            centre.startProxy(configuration
-                    .replace("127.0.0.1:3306", centre.proxyAddress())
-                    .replace(
-                            "127.0.0.1:8600",
-                            DataCentre.host(centre.number()) + ":"
-                                    + centre.consul().dnsPort()));
-        }
     }
 
     boolean reparents() {

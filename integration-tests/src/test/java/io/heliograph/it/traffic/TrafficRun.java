@@ -26,7 +26,7 @@ public final class TrafficRun {
     private TrafficRun() {}
 
     /**
-     * Exit codes: 0 if no row was written to a wrong server, no wrong master was published, and everything recovered;
+     * Exit codes: 0 if no proxy misrouted a row, no wrong master was published, and everything recovered;
      * if Heliograph reparents, the rules of {@link Safety} must hold, too. With {@code --endurance} or
      * {@code --upgrade-to}, see {@link Endurance#run}; with {@code --pools}, {@link Pools#run}; with
      * {@code --production}, {@link Production#run}; with {@code --partition}, {@link Partition#run}; with
@@ -155,7 +155,7 @@ public final class TrafficRun {
         boolean isCommon = options.get("--practice").equals("common");
         Links links = new Links(CENTRES, !isCommon);
         Practice practice = isCommon
-                ? new CommonPractice(centres, links, entries)
+                ? new CommonPractice(centres, links)
                 : new HeliographPractice(
                         centres,
                         options.get("--practice").equals("hook"),
@@ -200,12 +200,13 @@ public final class TrafficRun {
         Evidence evidence = new Evidence(centres, operator, writers, entries);
         boolean hasRecovered = awaitRecovery("start", operator, practice, applications);
         int count = 0;
-        // each scenario at least once, in another order each time
-        for (int round = 0; hasRecovered && (round == 0 || System.nanoTime() < end); round++) {
+        int minRounds = Integer.parseInt(options.get("--repeat"));
+        // each round has every scenario, in another order each time
+        for (int round = 0; hasRecovered && (round < minRounds || System.nanoTime() < end); round++) {
             List<Scenario> all = new ArrayList<>(operator.scenarios());
             Collections.shuffle(all, random);
             for (Scenario scenario : all) {
-                if (!hasRecovered || (round > 0 && System.nanoTime() >= end)) {
+                if (!hasRecovered || (round >= minRounds && System.nanoTime() >= end)) {
                     break;
                 }
                 pin(direct, operator.master());

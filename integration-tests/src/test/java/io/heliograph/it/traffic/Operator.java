@@ -226,10 +226,18 @@ final class Operator {
                 links.cut(Part.DATABASES, other);
                 sleep(DETECTION_TIME);
                 other.database().detach();
+                String detachedAt = reparents() ? "" : binlogState(other);
                 practice.promoted(other, other);
                 sleep(SPLIT_BRAIN_TIME);
                 links.heal();
                 sleep(SPLIT_BRAIN_TIME);
+                if (!reparents() && !binlogState(other).equals(detachedAt)) {
+                    // the replica was published, and has errant GTIDs; their rows stay, as evidence
+                    other.run(
+                            "set global read_only = 1",
+                            "reset master",
+                            "set global gtid_binlog_state = '" + detachedAt + "'");
+                }
                 repoint(other, "");
                 practice.promoted(master, master);
                 return List.of(other);
@@ -341,6 +349,10 @@ final class Operator {
         }
         promotions.add(new Promotion(promoted, Application.now(), promoted, next));
         practice.promoted(next, next);
+    }
+
+    private static String binlogState(DataCentre mariaDb) throws SQLException {
+        return mariaDb.query("select @@gtid_binlog_state as gtids", "gtids");
     }
 
     /** Number of the last transaction that a replica has received. */

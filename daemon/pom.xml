@@ -11,7 +11,12 @@
   <artifactId>heliograph-daemon</artifactId>
   <packaging>pom</packaging>
   <name>Heliograph: distribution</name>
-  <description>Assembles the modules core, failover and app into target/heliograph.</description>
+  <description>Assembles the modules core, failover and app into target/heliograph, and into a tarball.</description>
+
+  <properties>
+    <!-- The scripts that need only target/heliograph set this. -->
+    <tarball.skip>false</tarball.skip>
+  </properties>
 
   <dependencies>
     <dependency>
@@ -105,6 +110,23 @@
               <finalName>heliograph</finalName>
               <appendAssemblyId>false</appendAssemblyId>
               <attach>false</attach>
+            </configuration>
+          </execution>
+          <execution>
+            <id>tarball</id>
+            <phase>package</phase>
+            <goals>
+              <goal>single</goal>
+            </goals>
+            <configuration>
+              <skipAssembly>${tarball.skip}</skipAssembly>
+              <descriptors>
+                <descriptor>src/assembly/tarball.xml</descriptor>
+              </descriptors>
+              <finalName>heliograph-${project.version}</finalName>
+              <appendAssemblyId>false</appendAssemblyId>
+              <attach>false</attach>
+              <tarLongFileMode>gnu</tarLongFileMode>
             </configuration>
           </execution>
         </executions>

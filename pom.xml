@@ -639,6 +639,7 @@
                 </requireJavaVersion>
                 <requireMavenVersion>
                   <version>[3.8,)</version>
+                  <message>The build needs Maven 3.8. Replace mvn with "$(deploy/find-maven.sh)".</message>
                 </requireMavenVersion>
                 <bannedDependencies>
                   <excludes>

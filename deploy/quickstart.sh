@@ -29,6 +29,7 @@ say() { printf '%s\n' "$*"; }
 step() { printf '\n==> %s\n' "$*"; }
 quoted() { printf '%q ' "$@"; }
 fail() {
+  check_nodes
   [ -z "$work" ] || (cd "$work" && tail -n 15 -- */log) >&2 2>/dev/null || true
   printf '\nquickstart: %s\n' "$*" >&2
   exit 1
@@ -36,6 +37,7 @@ fail() {
 
 # Prints a command, runs it, and indents its output; only the first $lines lines, if that variable is set.
 run() {
+  check_nodes
   say "\$ $*"
   "$@" >"$work/output" 2>&1 || fail "the command failed: $(cat "$work/output")"
   sed -n "1,${lines:-\$}s/^/    /p" "$work/output"
@@ -44,19 +46,36 @@ run() {
 # Repeats a command until it succeeds; $1 says what for. Its output is in $work/output.
 await() {
   local deadline=$((SECONDS + 90)) attempt=0
-  until "${@:2}" >"$work/output" 2>&1; do
+  until check_nodes && "${@:2}" >"$work/output" 2>&1; do
     [ "$SECONDS" -lt "$deadline" ] || fail "timed out waiting for $1. $(cat "$work/output")"
-    [ $((++attempt % 10)) -ne 0 ] || fail_if_crashed
+    [ $((++attempt % 10)) -ne 0 ] || fail_if_crashed "$work"/*/pid
     sleep 0.2
   done
 }
 
-# A process that "demo kill" has ended has no pid file.
+# Ends with the log of the process $1 alone, without the frames of stack traces. $2 says what has happened to it.
+fail_with_log() {
+  printf '\nquickstart: %s %s. Its log ends with:\n' "$1" "$2" >&2
+  sed '/^[[:space:]]*at /d; s/^/    /' "$work/$1/log" | tail -n 15 >&2
+  exit 1
+}
+
+# The arguments are pid files. A process that "demo kill" has ended has none.
 fail_if_crashed() {
-  local file
-  for file in "$work"/*/pid; do
-    file="${file%/pid}"
-    demo is-running "${file##*/}" || fail "${file##*/} has ended unexpectedly"
+  local file name
+  for file in "$@"; do
+    name="${file%/pid}" && name="${name##*/}"
+    [ ! -e "$file" ] || demo is-running "$name" || fail_with_log "$name" "has ended unexpectedly"
+  done
+}
+
+check_nodes() {
+  local name
+  [ -n "$work" ] || return 0
+  fail_if_crashed "$work"/dc?/pid
+  # A node outlives the failure of a store, but this failure is permanent.
+  for name in dc1 dc2 dc3; do
+    ! grep -qs UnsatisfiedLinkError "$work/$name/log" || fail_with_log "$name" "cannot load SQLite's native library"
   done
 }
 
@@ -91,10 +110,10 @@ build() {
   [ -f "$root/pom.xml" ] || fail "heliograph is not on the PATH"
   program="$distribution/bin/heliograph"
   is_stale || return 0
-  command -v mvn >/dev/null 2>&1 || fail "cannot build heliograph: mvn is not on the PATH"
   step "Building heliograph (the first build takes longer, because Maven downloads the libraries)"
-  local log="$work/maven.log" seconds=0
-  (cd "$root" && exec mvn -B -P '!lint' -Dmaven.test.skip=true -pl daemon -am package) >"$log" 2>&1 &
+  local log="$work/maven.log" seconds=0 mvn
+  mvn="$("$here/find-maven.sh")" || exit 1
+  (cd "$root" && exec "$mvn" -B -P '!lint' -Dmaven.test.skip=true -Dtarball.skip -pl daemon -am package) >"$log" 2>&1 &
   local maven=$!
   while kill -0 "$maven" 2>/dev/null; do
     sleep 1
@@ -105,6 +124,16 @@ build() {
   wait "$maven" || fail "the build failed: $(grep -m 10 ERROR "$log" || tail "$log")"
   touch "$distribution/lib"
   say "    built in $seconds s"
+}
+
+# Prints the directory that has the program's bin and lib. Older versions of macOS lack readlink -f.
+program_home() {
+  local file="$program" target
+  while target="$(readlink "$file")"; do
+    [[ "$target" == /* ]] || target="$(dirname "$file")/$target"
+    file="$target"
+  done
+  (CDPATH='' cd -P "$(dirname "$file")/.." && pwd)
 }
 
 # Sets port to $1, or to a random port if that one is in use. Checks always get random ones, because several may run at once.
@@ -132,7 +161,7 @@ ENV
 
 compile_application() {
   local directory="$work/application" lib jvm=("$java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData)
-  lib="$(dirname "$(readlink -f "$program")")/../lib"
+  lib="$(program_home)/lib"
   mkdir "$directory"
   "${jvm[@]}" -m jdk.compiler/com.sun.tools.javac.Main -d "$directory" "$here/demo/Application.java" ||
     fail "cannot compile the application: install a JDK (17 or newer), or set JAVA_HOME"
@@ -262,6 +291,7 @@ say "    $leader is the leader"
 tell
 if [ "$check" = yes ]; then
   check_more
+  check_nodes
   step "Passed in $SECONDS s"
 else
   stay_up

@@ -22,3 +22,16 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with: { init-shell: none }
       - run: .ci/run
+  macos:
+    runs-on: macos-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-java@v4
+        with: { distribution: temurin, java-version: 17 }
+      # macOS's own bash and tools come before those of Homebrew
+      - run: PATH="/usr/bin:/bin:$PATH" ./deploy/quickstart.sh --check
+      - run: |
+          mvn -B -ntp -Dmaven.test.skip package
+          tar -xzf daemon/target/heliograph-*.tar.gz -C "$RUNNER_TEMP" --strip-components=1
+          "$RUNNER_TEMP/bin/heliograph" --version

@@ -49,7 +49,7 @@ install_hooks() {
   mkdir "$directory"
   hook_password="$(new_password)"
   printf '[client]\nuser = rebuild\npassword = %s\n' "$hook_password" >"$directory/client.cnf"
-  ln -s "$(dirname "$(readlink -f "$program")")"/heliograph-{save-errant,mariadb-backup} "$directory"
+  ln -s "$(program_home)/bin"/heliograph-{save-errant,mariadb-backup} "$directory"
   configure_helper "$directory"
   cat >"$work/hooks.yaml" <<YAML
 
@@ -62,7 +62,7 @@ YAML
 # Writes the settings of heliograph-mariadb-backup and of its helper into the directory $1.
 configure_helper() {
   local helper
-  helper="$(dirname "$(readlink -f "$program")")/../mariadb-helper/heliograph-mariadb-helper"
+  helper="$(program_home)/mariadb-helper/heliograph-mariadb-helper"
   echo "remote() { SSH_ORIGINAL_COMMAND=\$3 $(quoted "$helper" "$1/helper.conf"); }" >"$1/heliograph-mariadb-backup.conf"
   {
     printf 'PATH=%q site_work=%q site_demo=%q\n' "$PATH:${mariadb%/*}" "$work" "$here/demo/demo"

@@ -22,7 +22,7 @@ import org.objectweb.asm.Opcodes;
  * <ul>
  *   <li>Classes of Java 5 get the format of Java 8, and signatures are removed. Java puts neither old nor signed
  *       classes into a class archive, and verifies them at each start.
- *   <li>Native code for other systems than Linux is left out: nodes do not run there.
+ *   <li>Native code for other systems than Linux and macOS is left out: nodes do not run there.
  *   <li>Bouncy Castle's security provider is left out. Heliograph does not use it, but Netty instantiates it whenever
  *       it is on the class path, which loads 600 classes.
  * </ul>
@@ -31,7 +31,7 @@ final class DistributedLibrary {
 
     private static final Pattern UNUSED = Pattern.compile(String.join(
             "|",
-            "org/sqlite/native/(?!Linux).*\\.(so|dll|dylib)",
+            "org/sqlite/native/(?!Linux|Mac).*\\.(so|dll|dylib)",
             "META-INF/[^/]+\\.(SF|RSA|DSA|EC)",
             "META-INF/services/java\\.security\\.Provider",
             ".*/BouncyCastleProvider\\.class"));

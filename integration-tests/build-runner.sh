@@ -11,7 +11,7 @@ is_stale() {
 maven() {
   local log
   log="$(mktemp)"
-  if ! (cd "$root" && exec mvn -B -ntp -P '!lint' "$@") >"$log" 2>&1; then
+  if ! (cd "$root" && exec "$mvn" -B -ntp -P '!lint' -Dtarball.skip "$@") >"$log" 2>&1; then
     grep -E 'ERROR' "$log" | head -10 >&2
     fail "build failed: see $log"
   fi
@@ -19,7 +19,7 @@ maven() {
 }
 
 if [ "$build" = yes ]; then
-  command -v mvn >/dev/null 2>&1 || fail "mvn is not on the PATH: install Maven, or use --no-build with an existing build"
+  mvn="$("$root/deploy/find-maven.sh")" || fail "cannot build without Maven; --no-build uses an existing build"
   if is_stale; then
     maven -Dmaven.test.skip=true -pl daemon -am package
     touch "$distribution/lib"

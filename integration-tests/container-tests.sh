@@ -28,7 +28,8 @@ fi
 cd "$here/.."
 # These tests start no daemon, so the distribution is not built. Of MySQL, only 8.4 is tested.
 # Kubernetes and SQLite never run in a container; the suites "stores" and "quick" have their tests.
-mvn -B -ntp -q -P '!lint' test-compile failsafe:integration-test failsafe:verify -pl integration-tests -am \
+mvn="$(deploy/find-maven.sh)"
+"$mvn" -B -ntp -q -P '!lint' test-compile failsafe:integration-test failsafe:verify -pl integration-tests -am \
   -Dheliograph.servers=containers ${images[@]+"${images[@]}"} \
   -Dit.test='stores/*StoreIT,!MySqlStoreIT,!KubernetesStoreIT,!SqliteStoreIT,ServersIT,MySql84OperationsIT' \
   -DforkCount=2 -Dmaven.test.redirectTestOutputToFile -Dfailsafe.failIfNoSpecifiedTests=false "$@"

@@ -13,7 +13,9 @@
 # docker-registry from Debian into integration-tests/.servers, as well as etcd 3.5 and HAProxy 3.2. MySQL 8, etcd 3.4,
 # CoreDNS, Kubernetes, actionlint and the newest JDK go there too, from conda-forge, and need micromamba. The others are
 # Debian packages and need root, or sudo without a password. If a server cannot be installed, its tests print
-# "skipped: needs ..."; with CI=true the exit code is 1. Starts no services.
+# "skipped: needs ..."; with CI=true the exit code is 1. Starts no services. Removes no package.
+#
+# On Ubuntu, it takes Ubuntu's packages. It leaves out Chromium, ZooKeeper, and the servers from other suites of Debian.
 set -uo pipefail
 
 here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
@@ -21,7 +23,9 @@ servers="$here/.servers"
 log="$servers/install.log"
 policy=/usr/sbin/policy-rc.d
 policy_mark="written by Heliograph's install-servers.sh"
+os_release="${OS_RELEASE:-/etc/os-release}"
 consul_suite=bullseye
+component=main
 mariadb_suite=trixie
 mysql_suite=sid
 etcd_suite=trixie
@@ -37,7 +41,13 @@ may_be_root() { [ "$(id -u)" -eq 0 ] || { has sudo && sudo -n true 2>/dev/null; 
 
 as_root() { if [ "$(id -u)" -eq 0 ]; then "$@"; else sudo -n "$@"; fi; }
 
-is_debian() { has apt-get && has dpkg && [ -r /etc/os-release ] && (. /etc/os-release && [ "${ID:-}" = debian ]); }
+is_system() { has apt-get && has dpkg && [ -r "$os_release" ] && (. "$os_release" && [ "${ID:-}" = "$1" ]); }
+
+is_debian() { is_system debian; }
+
+is_debian_or_ubuntu() { is_debian || is_system ubuntu; }
+
+! is_system ubuntu || consul_suite=jammy component=universe
 
 # --- installed servers; the tests search the same places in the same order -----------------------------------------
 
@@ -90,7 +100,8 @@ is_installed() {
     namespaces) has ip && has nft ;;
     newest-jdk) have_newest_jdk ;;
     build) has javac && has mvn && has git && has curl && has bzip2 && has pgrep ;;
-    packaging) has gpg && has gpg-agent && has dpkg-scanpackages && has objcopy && has systemctl && has pgrep ;;
+    packaging) has gpg && has gpg-agent && has dpkg-scanpackages && has objcopy && has systemctl && has pgrep &&
+      has rpmbuild ;;
     *) have_program "$(tr '[:lower:]-' '[:upper:]_' <<<"$1")" "$1" ;;
   esac
 }
@@ -120,7 +131,8 @@ allow_services() {
 }
 
 apt_install() {
-  as_root env DEBIAN_FRONTEND=noninteractive apt-get -y -q --no-install-recommends install "$@" >>"$log" 2>&1
+  as_root env DEBIAN_FRONTEND=noninteractive apt-get -y -q --no-remove --no-install-recommends install "$@" \
+    >>"$log" 2>&1
 }
 
 install_packages() {
@@ -147,11 +159,11 @@ install_packages() {
 # Writes a copy of this machine's Debian sources with another suite. $1: name of the copy, without suffix; $2: suite.
 sources_of_other_suite() {
   local own
-  own="$(. /etc/os-release && echo "${VERSION_CODENAME:-}")"
+  own="$(. "$os_release" && echo "${VERSION_CODENAME:-}")"
   : >"$1.sources"
   : >"$1.list"
   cat /etc/apt/sources.list.d/*.sources 2>/dev/null |
-    awk -v own="$own" -v other="$2" '
+    awk -v own="$own" -v other="$2" -v component="$component" '
       function flush() {
         if (stanza != "" && deb && main && suite && enabled) print stanza "\n"
         stanza = ""; deb = main = suite = 0; enabled = 1; field = ""
@@ -167,20 +179,20 @@ sources_of_other_suite() {
       /^[^ \t]/ { field = tolower($0); sub(/:.*/, "", field) }
       field == "types" { if (has_word($0, "deb")) deb = 1; if (!/^[ \t]/) add("Types: deb"); next }
       field == "suites" { if (has_word($0, own)) suite = 1; if (!/^[ \t]/) add("Suites: " other); next }
-      field == "components" { if (has_word($0, "main")) main = 1; if (!/^[ \t]/) add("Components: main"); next }
+      field == "components" { if (has_word($0, "main")) main = 1; if (!/^[ \t]/) add("Components: " component); next }
       field == "enabled" { if (tolower($0) ~ /no|false/) enabled = 0; next }
       { add($0) }
       function add(line) { stanza = stanza (stanza == "" ? "" : "\n") line }
       END { flush() }' >"$1.sources"
   cat /etc/apt/sources.list /etc/apt/sources.list.d/*.list 2>/dev/null |
-    awk -v own="$own" -v other="$2" '
+    awk -v own="$own" -v other="$2" -v component="$component" '
       $1 != "deb" { next }
       {
         options = ""; rest = $0
         sub(/^[ \t]*deb[ \t]+/, "", rest)
         if (rest ~ /^\[/) { options = rest; sub(/\].*/, "] ", options); sub(/^\[[^]]*\][ \t]*/, "", rest) }
         n = split(rest, words, /[ \t]+/)
-        for (i = 3; i <= n; i++) if (words[2] == own && words[i] == "main") { print "deb " options words[1], other, "main"; break }
+        for (i = 3; i <= n; i++) if (words[2] == own && words[i] == "main") { print "deb " options words[1], other, component; break }
       }' >"$1.list"
   if [ -s "$1.sources" ]; then
     echo "$1.sources"
@@ -201,7 +213,7 @@ unpack_package() {
 }
 
 # Debian 12 has no Consul package, but Debian 11 has one, and its binary only needs libc. The package lists of Debian 11
-# stay in a directory of their own, which is removed afterwards.
+# stay in a directory of their own, which is removed afterwards. Ubuntu gets the package of 22.04 in the same way.
 fetch_consul() {
   local apt="$servers/apt" sources
   say "downloading consul"
@@ -209,7 +221,7 @@ fetch_consul() {
     mkdir -p "$apt/lists/partial" "$apt/cache/archives/partial"
     sources="$(sources_of_other_suite "$apt/other" "$consul_suite")"
     if [ -z "$sources" ]; then
-      say "cannot download consul: this machine has no Debian package source"
+      say "cannot download consul: this machine has no package source of its distribution"
       return 1
     fi
     local options=(
@@ -405,9 +417,9 @@ packages=()
 for name in "$@"; do
   ! is_installed "$name" || continue
   case "$name" in
-    consul) is_debian && fetch_consul ;;
-    promtool | prometheus) is_debian && unpack_program "$name" prometheus ;;
-    docker-registry) is_debian && unpack_program "$name" "$name" ;;
+    consul) is_debian_or_ubuntu && fetch_consul ;;
+    promtool | prometheus) is_debian_or_ubuntu && unpack_program "$name" prometheus ;;
+    docker-registry) is_debian_or_ubuntu && unpack_program "$name" "$name" ;;
     mariadb-11.8) is_debian && fetch_mariadb ;;
     mysql-9) is_debian && fetch_mysql ;;
     etcd-3.5) is_debian && fetch_series "$name" "$etcd_suite" etcd-server bin --version ;;
@@ -423,16 +435,17 @@ for name in "$@"; do
     sshd) packages+=(openssh-server openssh-client) ;;
     patroni) packages+=(patroni python3-etcd) ;;
     mariadb) packages+=(mariadb-server) ;;
-    chromium) packages+=(chromium chromium-driver) ;;
+    chromium) is_debian && packages+=(chromium chromium-driver) ;; # Ubuntu has only a snap
+    zookeeper) is_debian && packages+=(zookeeper) ;; # that of Ubuntu 22.04 is too old for the client
     mkdocs) packages+=(mkdocs mkdocs-material) ;;
     cc) packages+=(gcc libc6-dev) ;;
     namespaces) packages+=(iproute2 nftables) ;;
     build) packages+=(openjdk-17-jdk-headless maven git ca-certificates curl bzip2 procps) ;;
-    packaging) packages+=(gnupg dpkg-dev binutils systemd procps) ;;
+    packaging) packages+=(gnupg dpkg-dev binutils systemd procps rpm) ;;
     *) packages+=("$name") ;;
   esac
 done
-if [ "${#packages[@]}" -gt 0 ] && is_debian; then
+if [ "${#packages[@]}" -gt 0 ] && is_debian_or_ubuntu; then
   if may_be_root; then
     install_packages "${packages[@]}"
   else

@@ -133,11 +133,18 @@ totals() {
     }' {} +
 }
 
+# Prints a line for each reason to skip a test: "skipped: needs consul: CLASS (NUMBER OF TESTS), ...".
 skip_reasons() {
-  reports -exec sed -n \
-    -e 's/.*<skipped[^>]* message="\([^"]*\)".*/\1/p' -e t \
-    -e 's/.*<skipped[^>]*><!\[CDATA\[[A-Za-z0-9.$]*: *\(.*\)/\1/p' {} + |
-    sort | uniq -c | sed 's/^ *\([0-9]*\) /\1 x /'
+  reports -exec awk '
+    /^ *<testcase / { class = $0; sub(/.* classname="/, "", class); sub(/["($].*/, "", class); sub(/.*\./, "", class) }
+    /^ *<skipped/ {
+      if (sub(/.* message="/, "")) sub(/".*/, "")
+      else if (!sub(/.*CDATA\[[A-Za-z0-9.$]*: */, "")) $0 = ""
+      sub(/^(Assumption failed: )?(skipped: )?/, "")
+      print class, ($0 == "" ? "no reason given" : $0)
+    }' {} + | sort | uniq -c | awk '
+    { class = $2 " (" $1 ")"; sub(/^ *[0-9]+ [^ ]* /, ""); classes[$0] = classes[$0] ", " class }
+    END { for (reason in classes) print "skipped: " reason ": " substr(classes[reason], 3) }' | sort
 }
 
 # Prints a line for each failed test: "CLASS#METHOD", or "CLASS" if its set-up failed. A simulation gets a line "CLASS#METHOD SEED" for each
@@ -209,7 +216,7 @@ progress() {
 maven() {
   local name="$1" log="$logs/${1// /-}.log"
   shift
-  (cd "$root" && ${priority:-} mvn -B -ntp "$@" "${properties[@]}") </dev/null 2>&1 |
+  (cd "$root" && ${priority:-} "$mvn" -B -ntp "$@" "${properties[@]}") </dev/null 2>&1 |
     tee "$log" | progress "$name" && return
   grep -E '^\[(ERROR|WARNING)\]' "$log" || tail -n 20 "$log"
   echo "FAILED  $name: Maven failed; see $log"
@@ -282,7 +289,7 @@ compile() {
 # Builds the distribution, which only integration tests need. Leaves the classes alone, so unit tests can run meanwhile.
 package() {
   build_step package -P '!lint' -Denforcer.skip -Dmaven.resources.skip -Dprotobuf.skip -Dmaven.main.skip -Dmaven.test.skip \
-    -Dcyclonedx.skip verify
+    -Dcyclonedx.skip -Dtarball.skip verify
   # The build is reproducible, so its files have a fixed, old date. Other scripts would take them for stale, and build again.
   [ "$build" = no ] || touch -c "$root/daemon/target/heliograph/lib"
 }
@@ -334,7 +341,7 @@ run_one_test() {
 
 rm -rf "$logs" "$root"/{,daemon/}*/target/{surefire,failsafe}-reports
 mkdir -p "$logs"
-command -v mvn >/dev/null 2>&1 || abort "the build did not start: mvn is not on the PATH"
+mvn="$("$root/deploy/find-maven.sh")" || abort "the build did not start"
 [ "$install" = no ] || "$here/install-servers.sh" "${servers[@]}" || abort "the build did not start: servers are missing"
 
 # Maven's own JVM ends before the optimizing compiler would pay off.
@@ -361,7 +368,6 @@ read -r passed failed skipped < <(totals | awk '{ all += $1; failed += $2; skipp
 
 echo
 find "$root"/{,daemon/}*/target -path '*-reports/*.txt' -not -name '*-output.txt' -exec grep -qE '<<< (FAILURE|ERROR)!' {} \; -exec cat {} \;
-skip_reasons
 if [ "$maven_failed" = yes ]; then
   echo "Maven failed, so not every test ran: see above"
 elif [ "$((passed + failed))" -eq 0 ]; then
@@ -372,6 +378,7 @@ forbidden_skips=0
 [ "$forbidden_skips" -eq 0 ] || echo "CI=true does not allow skipped tests"
 repeat_commands >"$logs/repeat"
 [ ! -s "$logs/repeat" ] || { echo "to repeat the failures:" && sed 's/^/  /' "$logs/repeat"; }
+skip_reasons
 echo "finished in $((SECONDS / 60)) min $((SECONDS % 60)) s"
 echo "$passed passed, $failed failed, $skipped skipped"
 [ "$maven_failed" = no ] && [ "$((failed + forbidden_skips))" -eq 0 ] && [ "$passed" -gt 0 ]

@@ -75,7 +75,9 @@ abstract class ReparentFixture {
 
     @AfterEach
     void stop() {
-        databases.close();
+        if (databases != null) {
+            databases.close();
+        }
     }
 
     String address(int number) {

@@ -30,7 +30,8 @@ public final class Commands {
         }
         for (ProcessHandle process : processes) {
             try {
-                run(List.of("kill", "-" + signal, Long.toString(process.pid())));
+                // the shell's own kill: a minimal system lacks the program
+                run(List.of("sh", "-c", "kill -" + signal + " " + process.pid()));
             } catch (IllegalStateException e) {
                 if (process.equals(processes.get(0)) || process.isAlive()) {
                     throw e;

@@ -42,6 +42,7 @@ public final class MariaDbReplicas implements AutoCloseable {
     }
 
     public static MariaDbReplicas start(Series series, int count, String... moreOptions) throws SQLException {
+        ServerBinaries.requireMariaDbForFailover(series);
         MariaDbReplicas replicas = new MariaDbReplicas(series, List.of(moreOptions));
         replicas.servers.addAll(Concurrently.start(IntStream.rangeClosed(1, count)
                 .<Supplier<MariaDbServer>>mapToObj(

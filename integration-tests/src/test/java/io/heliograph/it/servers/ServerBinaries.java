@@ -49,6 +49,16 @@ public final class ServerBinaries {
         return IN_CONTAINERS ? Optional.empty() : find(series, "MARIADBD", "mariadbd");
     }
 
+    /** Skips the test if the installed MariaDB is too old for a failover, as that of Ubuntu 22.04 is. */
+    static void requireMariaDbForFailover(MariaDbServer.Series series) {
+        mariadbd(series).ifPresent(binary -> {
+            String version = Commands.run(List.of(binary.toString(), "--no-defaults", "--version"));
+            if (version.matches("(?s).* Ver 10\\.\\d\\..*")) {
+                throw missing("mariadb 10.10 or newer");
+            }
+        });
+    }
+
     /** MySQL itself; {@code mysqld} can be a name of MariaDB. */
     static Optional<Path> mysqld(MySqlServer.Release release) {
         return IN_CONTAINERS

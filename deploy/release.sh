@@ -7,16 +7,17 @@
 #   VERSION       for example 0.1.0
 #   PREVIOUS      the .deb file of the previous version, to test the upgrade; without it, the new files with a lower
 #                 version. It stays in the apt repository, so that operators can return to it.
-#   --package     build the Debian package only: once, and without tests
+#   --package     build only the Debian package, and the RPM if rpmbuild is installed: once, and without tests
 #   --offline     skip the vulnerability scan; the result cannot be uploaded
 #   --no-test     do not run test-release.sh at the end
 #   --maintainer  the package's maintainer, as "Name <address>"; by default, the package says that it is a local build
 #   --sign        sign the checksums with this GnuPG key, and create a signed apt repository
 #
-# Creates in target/release: a tarball and a Debian package that use the machine's Java, a container image with the
-# newest Java 17 of this distribution, the bill of materials, and SHA256SUMS. Fails if two builds of the commit differ.
-# Needs Debian, a JDK 17, Maven and git; --package needs only dpkg-deb of Debian. The test installs the package on this
-# machine, as root, and purges it; it runs the image if there is a Docker engine. See docs/how-to/release.md.
+# Creates in target/release: a tarball, a Debian package and an RPM that use the machine's Java, a container image with
+# the newest Java 17 of this distribution, the bill of materials, and SHA256SUMS. Fails if two builds of the commit
+# differ. Needs Debian, a JDK 17, Maven, git and rpmbuild; --package needs only dpkg-deb of Debian. The test installs
+# the package on this machine, as root, and purges it; it runs the image if there is a Docker engine.
+# See docs/how-to/release.md.
 set -euo pipefail
 
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
@@ -63,7 +64,7 @@ contact='^[^<>[:cntrl:]]+ <[^<>@[:space:]]+@[^<>@[:space:]]+>$'
 [ -z "$key" ] || [ -z "$package_only" ] || fail "--package excludes --sign"
 [ -z "$key" ] || [ -n "$maintainer" ] || fail "--sign needs --maintainer"
 tools=(mvn java git dpkg-deb)
-[ -n "$package_only" ] || tools+=(apt-get)
+[ -n "$package_only" ] || tools+=(apt-get rpmbuild)
 [ -n "$package_only$offline" ] || tools+=(curl)
 [ -z "$key" ] || tools+=(dpkg-scanpackages gpg)
 for tool in "${tools[@]}"; do
@@ -81,6 +82,9 @@ architecture="$(dpkg --print-architecture)"
 SOURCE_DATE_EPOCH="$(git -c "safe.directory=$root" -C "$root" log -1 --format=%ct)"
 export SOURCE_DATE_EPOCH
 package="heliograph_${version}_all.deb"
+rpm="heliograph-$version-1.noarch.rpm"
+tarball="heliograph-$version.tar.gz"
+mvn="$("$root/deploy/find-maven.sh")"
 
 # Creates a reproducible tar file.
 pack() { tar --sort=name --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" "$@"; }
@@ -92,7 +96,8 @@ build() {
   local old
   old="$(sed -n 's:^  <version>\(.*\)</version>.*:\1:p' "$1/pom.xml" | head -n 1)"
   sed -i "s:<version>$old</version>:<version>$version</version>:" "$1"/pom.xml "$1"/{,daemon/}*/pom.xml
-  (cd "$1" && mvn -B -ntp -q -P '!lint,man' -Dmaven.test.skip=true -pl daemon -am package)
+  (cd "$1" && "$mvn" -B -ntp -q -P '!lint,man' -Dmaven.test.skip=true ${package_only:+-Dtarball.skip} \
+    -pl daemon -am package)
 }
 
 # The files of the package and the image, in the directory $1.
@@ -126,6 +131,8 @@ build_package() {
   find "$files" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
   dpkg-deb --root-owner-group -Zzstd -z6 --build "$files" "$release/$package" >/dev/null
 }
+
+build_rpm() { "$work/one/deploy/rpm/build.sh" "$work/package" "$version" "$release/$rpm"; }
 
 # $1: version, $2: the files of the package
 write_control() {
@@ -248,8 +255,9 @@ if [ -n "$package_only" ]; then
   build "$work/one"
   install_files "$work/files"
   build_package
+  ! command -v rpmbuild >/dev/null || build_rpm
   rm -rf "$work"
-  say "target/release/$package"
+  (cd "$root" && printf '%s\n' target/release/*)
   exit
 fi
 
@@ -258,13 +266,14 @@ build "$work/one"
 build "$work/two"
 diff -r "$work/one/daemon/target/heliograph" "$work/two/daemon/target/heliograph" ||
   fail "two builds of the same commit differ: see above"
+cmp "$work"/{one,two}/daemon/target/"$tarball" || fail "two builds of the same commit made different tarballs"
 
 say "packing"
-mv "$work/two/daemon/target/heliograph" "$work/heliograph-$version"
-pack -C "$work" -cf - "heliograph-$version" | gzip -9n >"$release/heliograph-$version.tar.gz"
-cp "$work/heliograph-$version/share/doc/heliograph/bom.json" "$release/heliograph-$version-bom.json"
+cp "$work/one/daemon/target/$tarball" "$release"
+cp "$work/one/daemon/target/heliograph/share/doc/heliograph/bom.json" "$release/heliograph-$version-bom.json"
 install_files "$work/files"
 build_package
+build_rpm
 build_image
 [ -z "$key" ] || build_repository
 if [ -z "$offline" ]; then

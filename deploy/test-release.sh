@@ -146,6 +146,9 @@ apt-get -y -q purge heliograph >>"$work/apt.log" 2>&1
 say "running the service with systemd"
 "$(dirname "${BASH_SOURCE[0]}")/test-systemd.sh" "$package"
 
+say "installing, upgrading and removing the RPM"
+"$(dirname "${BASH_SOURCE[0]}")/test-rpm.sh" "$release"
+
 say "installing the tarball as install.md says"
 "$(dirname "${BASH_SOURCE[0]}")/test-systemd.sh" "$release/heliograph-$version.tar.gz"
 

@@ -38,7 +38,7 @@ service_pid() { run systemctl show --property MainPID --value heliograph; }
 install_tarball() {
   local commands
   commands="$(awk '/^#+ Tarball$/ { found = 1 } found && /^```/ { if (inside++) exit; next } inside' "$page")"
-  [[ "$commands" =~ heliograph-[0-9.]+\.tar\.gz ]] || fail "install.md has no commands that install the tarball"
+  [[ "$commands" =~ heliograph-[0-9.]+(-SNAPSHOT)?\.tar\.gz ]] || fail "install.md has no commands that install the tarball"
   commands="${commands//"${BASH_REMATCH[0]}"/${file##*/}}"
   run bash -euc "sudo() { \"\$@\"; }; cd /root; $commands" >"$work/install.log" 2>&1
 }

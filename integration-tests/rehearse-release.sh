@@ -13,11 +13,10 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 CI=true integration-tests/install-servers.sh build packaging mmdebstrap
 
 work="$(mktemp -d)"
-bare="$work/root"
+. integration-tests/bare-root.sh
 export GNUPGHOME="$work/keys"
 trap 'gpgconf --kill gpg-agent; rm -rf --one-file-system "$work"' EXIT
 trap 'exit 130' INT TERM
-chmod go+x "$work" # apt drops its privileges to download
 mkdir -m 0700 "$GNUPGHOME"
 
 maintainer='Release rehearsal <root@localhost>'
@@ -25,29 +24,11 @@ gpg --batch --quiet --passphrase '' --quick-generate-key "$maintainer" ed25519 s
 key="$(gpg --batch --armor --export-secret-keys)"
 version="$(sed -n 's:^  <version>\([0-9.]*\).*:\1:p' pom.xml)"
 
-echo "creating a bare Debian root"
-sources=()
-for file in /etc/apt/sources.list /etc/apt/sources.list.d/*.{list,sources}; do
-  ! grep -qsE '^(deb|Types:)' "$file" || sources+=("$file")
-done
-apt-config dump Acquire::http Acquire::https Acquire::Retries >"$work/apt.conf"
-# shellcheck disable=SC1091,SC2016 # mmdebstrap expands the hook
-mmdebstrap --variant=minbase --include=ca-certificates,git --aptopt="$work/apt.conf" --dpkgopt=force-unsafe-io \
-  --skip=cleanup/apt/lists --setup-hook='cp -rL --parents /etc/hosts /usr/local/share/ca-certificates "$1"' \
-  "$(. /etc/os-release && echo "$VERSION_CODENAME")" "$bare" "${sources[@]}" >"$work/log" 2>&1 ||
-  { tail -n 20 "$work/log" >&2 && exit 1; }
+create_bare_root --include=ca-certificates,git --skip=cleanup/apt/lists
 git -c advice.detachedHead=false clone --quiet --depth 1 "file://$PWD" "$bare/source"
 mkdir -p "$HOME/.m2" "$bare/root/.m2"
 
-# The mounts and the processes end with these namespaces.
-# shellcheck disable=SC2016 # expanded by the inner shell
-unshare --mount --pid --kill-child sh -euc '
-  mount --bind "$1" "$1"
-  mount -t proc proc "$1/proc"
-  mount --rbind /dev "$1/dev"
-  mount --bind "$HOME/.m2" "$1/root/.m2"
-  chroot "$@"' sh "$bare" \
-  env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin "RELEASE_MAINTAINER=$maintainer" "RELEASE_SIGNING_KEY=$key" \
+maven_directory="$HOME/.m2" in_bare_root "RELEASE_MAINTAINER=$maintainer" "RELEASE_SIGNING_KEY=$key" \
   /source/.ci/release "v$version" --offline ||
   { tail -n 5 "$bare/source/integration-tests/.servers/install.log" >&2 || true; exit 1; }
 

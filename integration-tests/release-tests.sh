@@ -4,7 +4,8 @@
 #
 #   integration-tests/with-docker.sh integration-tests/release-tests.sh [DIRECTORY]
 #
-# DIRECTORY has the files that .ci/release created. Without it, rehearse-release.sh first builds the last commit.
+# DIRECTORY has the files that .ci/release created. Without it, rehearse-release.sh first builds the last commit,
+# and fresh-machine-tests.sh runs the README's commands at the end.
 set -euo pipefail
 
 here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
@@ -20,4 +21,5 @@ if docker info >/dev/null 2>&1; then
   "$here/server-images.sh" consul haproxy mariadb
   export CONSUL_IMAGE=heliograph-test-consul HAPROXY_IMAGE=heliograph-test-haproxy MARIADB_IMAGE=heliograph-test-mariadb
 fi
-exec "$here/../deploy/test-release.sh" "$release"
+"$here/../deploy/test-release.sh" "$release"
+[ $# -gt 0 ] || "$here/fresh-machine-tests.sh"

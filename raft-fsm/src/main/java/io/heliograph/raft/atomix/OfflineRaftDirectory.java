@@ -74,10 +74,20 @@ public final class OfflineRaftDirectory {
      * @throws IOException if the directory does not contain a member's state
      */
     public static LogState read(Path directory, RaftStateMachine stateMachine) throws IOException, CorruptLogException {
-        return read(directory, RaftDirectory.open(directory), stateMachine);
+        return readBefore(directory, stateMachine, Long.MAX_VALUE);
     }
 
-    static LogState read(Path directory, DurableFiles files, RaftStateMachine stateMachine)
+    /**
+     * As {@link #read(Path, RaftStateMachine)}, but ignores the end of the log.
+     *
+     * @param end index of the first entry to ignore; higher than the index of the snapshot
+     */
+    public static LogState readBefore(Path directory, RaftStateMachine stateMachine, long end)
+            throws IOException, CorruptLogException {
+        return read(directory, RaftDirectory.open(directory), stateMachine, end);
+    }
+
+    static LogState read(Path directory, DurableFiles files, RaftStateMachine stateMachine, long end)
             throws IOException, CorruptLogException {
         NodeIdentity identity = NodeIdentity.read(files);
         if (identity == null) {
@@ -101,6 +111,9 @@ public final class OfflineRaftDirectory {
             last = snapshot.position();
         }
         for (LogEntry entry : DurableLog.entriesAfter(files, last)) {
+            if (last.index() + 1 == end) {
+                break;
+            }
             last = new LogPosition(last.index() + 1, entry.term());
             members.appended(last.index(), entry);
             if (entry.type() == LogEntry.Type.COMMAND) {

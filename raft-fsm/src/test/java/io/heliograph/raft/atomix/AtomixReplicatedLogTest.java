@@ -624,7 +624,8 @@ class AtomixReplicatedLogTest {
             assertThat(group.stops.stops)
                     .singleElement()
                     .asString()
-                    .startsWith("11 cannot apply entry " + (before + 1) + ": apply fails on purpose");
+                    .startsWith("11 cannot apply entry " + (before + 1) + ": apply fails on purpose")
+                    .contains("keep the data directory", "docs/how-to/restore.md");
             assertThat(group.logs.get("a").status().lastApplied()).isEqualTo(before);
         }
     }

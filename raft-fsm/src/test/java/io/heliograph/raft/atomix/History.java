@@ -725,7 +725,8 @@ final class History {
         }
         long number = random.nextLong() | 1;
         offline(node, () -> {
-            OfflineRaftDirectory.LogState state = OfflineRaftDirectory.read(Path.of(node.id), node.disk, IGNORED);
+            OfflineRaftDirectory.LogState state =
+                    OfflineRaftDirectory.read(Path.of(node.id), node.disk, IGNORED, Long.MAX_VALUE);
             byte[] snapshot = node.snapshot();
             node.disk.wipe();
             OfflineRaftDirectory.bootstrap(node.disk, node.id, configured(), number, state, snapshot);

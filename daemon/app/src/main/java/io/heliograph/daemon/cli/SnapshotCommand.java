@@ -10,6 +10,7 @@ import io.heliograph.daemon.cli.terminal.Table;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.delivery.NewerMaster;
+import io.heliograph.daemon.node.LoggedChange;
 import io.heliograph.daemon.node.Recovery;
 import io.heliograph.daemon.node.StartupException;
 import java.io.IOException;
@@ -186,6 +187,17 @@ final class SnapshotCommand {
                 description = "Publish the masters of the snapshot even where a store has newer ones.")
         boolean overwrite;
 
+        @Option(
+                names = "--stop-before",
+                paramLabel = "INDEX",
+                description = "Drop this log entry and all later ones. Use this with --survivor, for the first"
+                        + " entry that cannot be applied.")
+        @Nullable
+        Long stopBefore;
+
+        @Option(names = "--dry-run", description = "Only check, and show what would happen.")
+        boolean dryRun;
+
         @Override
         public Integer call() throws ConfigurationException, StartupException {
             Configuration configuration = config.load();
@@ -194,12 +206,15 @@ final class SnapshotCommand {
                         + group + "'; nothing was changed");
             }
             Path file = origin.file;
-            Recovery.Options options = new Recovery.Options(allowSplitBrain, overwrite);
+            if (file != null && stopBefore != null) {
+                throw CliException.usage("--stop-before needs --survivor, because a saved snapshot has no log entries");
+            }
+            Recovery.Options options = new Recovery.Options(allowSplitBrain, overwrite, dryRun);
             Recovery.Report report = file == null
-                    ? Recovery.fromSurvivor(configuration, options)
+                    ? Recovery.fromSurvivor(configuration, stopBefore, options)
                     : Recovery.fromFile(configuration, file, options);
             print(configuration.node().id(), report);
-            if (file != null) {
+            if (file != null && !dryRun) {
                 console().printNote("tokens that were revoked after the snapshot are valid again: revoke them again");
             }
             return ExitCodes.DONE;
@@ -213,7 +228,12 @@ final class SnapshotCommand {
                     .put("keys", report.keys())
                     .put("index", report.index())
                     .put("before", report.before())
-                    .put("paused", report.isPaused());
+                    .put("paused", report.isPaused())
+                    .put("dryRun", dryRun);
+            LoggedChange lastKept = report.lastKept();
+            shown.set("lastKept", lastKept == null ? shown.nullNode() : json(lastKept));
+            shown.putArray("dropped")
+                    .addAll(report.dropped().stream().map(Restore::json).toList());
             Table table = new Table(List.of("CLUSTER", "SNAPSHOT", "STORE", "NEWER", "RESULT"));
             ArrayNode newer = shown.putArray("newer");
             for (NewerMaster each : report.newer()) {
@@ -240,12 +260,20 @@ final class SnapshotCommand {
             if (printedAsJson(shown)) {
                 return;
             }
-            printLine("node " + node + " is the only member of a new group, epoch " + report.epoch());
-            printLine("restored " + report.clusters() + " clusters and " + report.keys() + " keys, as of index "
-                    + report.index());
+            printLine("node " + node + (dryRun ? " would be" : " is") + " the only member of a new group, epoch "
+                    + report.epoch());
+            printLine((dryRun ? "would restore " : "restored ") + report.clusters() + " clusters and " + report.keys()
+                    + " keys, as of index " + report.index());
+            if (origin.survivor) {
+                printChanges(report);
+            }
             if (!report.newer().isEmpty()) {
                 printLine("these clusters are newer in a store than in the snapshot:");
                 print(table);
+            }
+            if (dryRun) {
+                printLine("nothing was restored; to restore, repeat the command without --dry-run");
+                return;
             }
             if (!report.undecided().isEmpty()) {
                 printLine(
@@ -264,6 +292,26 @@ final class SnapshotCommand {
             }
             printLine("next: start this server; then, for each other node, run heliograph member add, move its data"
                     + " directory away, and start it");
+        }
+
+        private static ObjectNode json(LoggedChange change) {
+            return ApiClient.object().put("index", change.index()).put("summary", change.summary());
+        }
+
+        private void printChanges(Recovery.Report report) {
+            LoggedChange last = report.lastKept();
+            printLine(
+                    last == null
+                            ? "the last change to keep is in the node's snapshot"
+                            : "the last change to keep is entry " + last.index() + ": " + last.summary());
+            if (report.dropped().isEmpty()) {
+                printLine("the restore drops no change of this node's log");
+                return;
+            }
+            printLine("the restore drops these changes:");
+            Table table = new Table(List.of("ENTRY", "CHANGE"));
+            report.dropped().forEach(each -> table.row(Long.toString(each.index()), each.summary()));
+            print(table);
         }
     }
 }

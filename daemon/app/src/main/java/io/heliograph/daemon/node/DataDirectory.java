@@ -3,7 +3,9 @@ package io.heliograph.daemon.node;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.heliograph.raft.CorruptLogException;
 import io.heliograph.raft.FailStop;
+import io.heliograph.raft.atomix.OfflineRaftDirectory;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -36,9 +38,9 @@ public final class DataDirectory implements AutoCloseable {
     /**
      * Creates the directory if it is missing, locks it, and checks that it belongs to this node.
      *
-     * @throws StartupException if another process uses it, it belongs to another node, or {@code node.json} cannot be
-     *     read; with {@link FailStop#UNSUPPORTED_FORMAT}, before anything is created or changed, if it has the format
-     *     of another version
+     * @throws StartupException if another process uses it, it belongs to another node, a restore was interrupted, or
+     *     {@code node.json} cannot be read; with {@link FailStop#UNSUPPORTED_FORMAT}, before anything is created or
+     *     changed, if it has the format of another version
      */
     public static DataDirectory open(Path directory, String groupName, String node) throws StartupException {
         Path identity = directory.resolve("node.json");
@@ -56,7 +58,15 @@ public final class DataDirectory implements AutoCloseable {
             } else {
                 write(identity, groupName, node);
             }
-            return new DataDirectory(directory, channel);
+            DataDirectory opened = new DataDirectory(directory, channel);
+            // between the two renames of a restore, the node would look empty
+            if (Files.exists(opened.restoredRaft())) {
+                throw new StartupException(
+                        FailStop.CORRUPTED_DATA,
+                        opened.restoredRaft() + " is left from an interrupted 'heliograph snapshot restore'; "
+                                + opened.remainingRestoreStep());
+            }
+            return opened;
         } catch (StartupException e) {
             closeQuietly(channel);
             throw e;
@@ -207,6 +217,23 @@ public final class DataDirectory implements AutoCloseable {
 
     public Path raft() {
         return directory.resolve("raft");
+    }
+
+    /** Where a restore writes the new log, before it renames the directory to {@link #raft}. */
+    Path restoredRaft() {
+        return directory.resolve("raft.new");
+    }
+
+    /** What the operator must do with a {@link #restoredRaft} that a restore has left. */
+    String remainingRestoreStep() throws StartupException {
+        try {
+            // the identity, which makes the node a member, is written last
+            return !Files.exists(raft()) && OfflineRaftDirectory.isMember(restoredRaft())
+                    ? "it is complete: rename it to " + raft() + " and start the server"
+                    : "nothing was restored, so delete it and try again";
+        } catch (IOException | CorruptLogException e) {
+            throw StartupException.of(e, directory, "cannot read the data directory: ");
+        }
     }
 
     public Path internalStore() {

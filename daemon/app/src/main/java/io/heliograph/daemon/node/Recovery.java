@@ -14,7 +14,7 @@ import io.heliograph.fsm.StateMachine;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
 import io.heliograph.raft.CorruptLogException;
-import io.heliograph.raft.FailStop;
+import io.heliograph.raft.RaftStateMachine;
 import io.heliograph.raft.atomix.OfflineRaftDirectory;
 import io.heliograph.raft.atomix.OfflineRaftDirectory.LogState;
 import java.io.IOException;
@@ -22,8 +22,11 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Bootstraps a new group with the state of an old one that lost its majority permanently ({@code heliograph snapshot
@@ -34,7 +37,7 @@ import java.util.Map;
  * group that return detect that they are superseded.
  *
  * <p>Nothing is deleted. The new log is completely written and fsynced as {@code raft.new} before the directories are
- * renamed. A crash in between leaves either the old directory unchanged or a complete {@code raft.new}.
+ * renamed. After a crash in between, {@link DataDirectory#open} refuses the directory, and names the remaining step.
  */
 public final class Recovery {
 
@@ -42,10 +45,12 @@ public final class Recovery {
      * The new group.
      *
      * @param index index of its state in the old log
+     * @param lastKept the last change up to that index; null if a snapshot contains it
+     * @param dropped the changes after that index, in log order
      * @param epoch its epoch
      * @param clusters number of registered clusters
      * @param keys number of keys
-     * @param before directory that keeps the old log, empty without one
+     * @param before directory that keeps the old log, empty without one and in a dry run
      * @param isPaused whether automatic failover is paused until the operator resumes it
      * @param newer the clusters that differ in a store, and are newer there than in the snapshot
      * @param undecided those of them that the new group could not take over
@@ -53,6 +58,8 @@ public final class Recovery {
      */
     public record Report(
             long index,
+            @Nullable LoggedChange lastKept,
+            List<LoggedChange> dropped,
             long epoch,
             int clusters,
             int keys,
@@ -67,8 +74,9 @@ public final class Recovery {
      *
      * @param allowSplit to restore even though a majority of the other nodes is running, which splits the group
      * @param overwrite to overwrite masters that are newer in a store
+     * @param dryRun to report only, and leave the log as it is
      */
-    public record Options(boolean allowSplit, boolean overwrite) {}
+    public record Options(boolean allowSplit, boolean overwrite, boolean dryRun) {}
 
     /**
      * Content of a saved snapshot.
@@ -97,6 +105,8 @@ public final class Recovery {
 
     private final Configuration configuration;
     private final StateMachine machine;
+    /** The changes in the survivor's log after its snapshot. */
+    private final List<LoggedChange> changes = new ArrayList<>();
 
     private Recovery(Configuration configuration) {
         this.configuration = configuration;
@@ -106,12 +116,71 @@ public final class Recovery {
     /**
      * Restores from this node's own data directory. The server must be stopped.
      *
+     * @param stopBefore index of the first entry that cannot be applied, to drop it and all later entries; null to keep
+     *     all entries. Any other index is refused
      * @throws StartupException if it fails; nothing has changed then, unless the message says so
      */
-    public static Report fromSurvivor(Configuration configuration, Options options) throws StartupException {
+    public static Report fromSurvivor(Configuration configuration, @Nullable Long stopBefore, Options options)
+            throws StartupException {
         Recovery recovery = new Recovery(configuration);
-        return recovery.run(
-                options, raft -> OfflineRaftDirectory.read(raft, new StateMachineAdapter(recovery.machine)));
+        return recovery.run(options, raft -> recovery.replay(raft, stopBefore));
+    }
+
+    private LogState replay(Path raft, @Nullable Long stopBefore) throws IOException, CorruptLogException {
+        // a failed entry can leave half of its changes behind, so the state of the trial is discarded
+        Failure failure = new Trial().run(raft);
+        if (failure == null && stopBefore != null) {
+            throw new IOException("all entries of this node's log can be applied; omit --stop-before");
+        }
+        if (failure != null && (stopBefore == null || stopBefore != failure.index())) {
+            throw new IOException("entry " + failure.index() + " cannot be applied: " + failure.cause()
+                    + "; nothing was changed. A restore can keep the log up to entry " + (failure.index() - 1)
+                    + ". To see what it would drop, use --stop-before " + failure.index() + " --dry-run");
+        }
+        return OfflineRaftDirectory.readBefore(
+                raft, new StateMachineAdapter(machine), failure == null ? Long.MAX_VALUE : failure.index());
+    }
+
+    private record Failure(long index, String cause) {}
+
+    /** Finds the first entry that cannot be applied, and collects the changes of all entries. */
+    private final class Trial implements RaftStateMachine {
+        private final StateMachine scratch = new StateMachine(configuration.group(), new StateListener() {});
+        private @Nullable Failure failure;
+
+        @Nullable
+        Failure run(Path raft) throws IOException, CorruptLogException {
+            OfflineRaftDirectory.read(raft, this);
+            return failure;
+        }
+
+        @Override
+        public byte[] apply(long index, byte[] command) {
+            changes.addAll(LoggedChange.of(index, command));
+            if (failure == null) {
+                try {
+                    return scratch.apply(index, command);
+                } catch (RuntimeException | AssertionError | StackOverflowError e) {
+                    failure = new Failure(index, Objects.requireNonNullElse(e.getMessage(), e.toString()));
+                }
+            }
+            return new byte[0];
+        }
+
+        @Override
+        public void restore(byte[] snapshot) {
+            scratch.restore(snapshot);
+        }
+
+        @Override
+        public byte[] snapshot() {
+            return scratch.snapshot();
+        }
+
+        @Override
+        public String digest() {
+            return scratch.digest();
+        }
     }
 
     /**
@@ -166,12 +235,6 @@ public final class Recovery {
         Path dataDir = configuration.node().dataDir();
         try (DataDirectory directory = DataDirectory.open(dataDir, configuration.group(), id)) {
             Path raft = directory.raft();
-            Path created = dataDir.resolve("raft.new");
-            if (Files.exists(created)) {
-                throw new StartupException(
-                        FailStop.CORRUPTED_DATA,
-                        created + " is left from an earlier attempt; " + adviceFor(dataDir, raft));
-            }
             List<String> others = options.allowSplit()
                     ? List.of()
                     : OfflineRaftDirectory.workingMajority(Bootstrap.settings(configuration, directory));
@@ -195,27 +258,23 @@ public final class Recovery {
                             : survey.masters().stream()
                                     .flatMap(each -> each.command(prefix, System.currentTimeMillis()).stream())
                                     .toList());
+            // first, so that an unreadable state never replaces the old log
+            machine.restore(state);
             // a full disk would leave half of raft.new behind
             DiskFailure.probe(dataDir, state.length + DiskFailure.START_BYTES);
-            String before;
-            try {
-                OfflineRaftDirectory.bootstrap(created, id, List.of(id), number, found, state);
-                before = replace(dataDir, raft, created);
-            } catch (IOException e) {
-                throw new StartupException(
-                        PARTIAL_EXIT_CODE,
-                        "the restore failed halfway: " + e + "; "
-                                + (Files.exists(created)
-                                        ? created + " was created; " + adviceFor(dataDir, raft)
-                                        : "no data was deleted, so check the disk and try again"),
-                        e);
-            }
-            machine.restore(state);
+            String before = options.dryRun() ? "" : install(directory, number, found, state);
             ReplicatedState now = machine.state();
             List<NewerMaster> newer =
                     survey.masters().stream().filter(each -> !each.isSame()).toList();
             return new Report(
                     found.index(),
+                    changes.stream()
+                            .filter(each -> each.index() <= found.index())
+                            .reduce((earlier, later) -> later)
+                            .orElse(null),
+                    changes.stream()
+                            .filter(each -> each.index() > found.index())
+                            .toList(),
                     now.epoch(),
                     now.clusters().all().size(),
                     keys(now),
@@ -249,11 +308,23 @@ public final class Recovery {
         }
     }
 
-    /** What to do with a {@code raft.new} that a failed restore has left. */
-    private static String adviceFor(Path dataDir, Path raft) {
-        return !Files.exists(raft) && Files.exists(dataDir.resolve("raft.before-1"))
-                ? "it is complete: rename it to " + raft + " and start the server"
-                : "delete it and try again";
+    /** Returns the directory that keeps the old log, empty without one. */
+    private String install(DataDirectory directory, long number, LogState found, byte[] state)
+            throws StartupException, CorruptLogException {
+        String id = configuration.node().id();
+        Path created = directory.restoredRaft();
+        try {
+            OfflineRaftDirectory.bootstrap(created, id, List.of(id), number, found, state);
+            return replace(configuration.node().dataDir(), directory.raft(), created);
+        } catch (IOException e) {
+            throw new StartupException(
+                    PARTIAL_EXIT_CODE,
+                    "the restore failed halfway: " + e + "; "
+                            + (Files.exists(created)
+                                    ? created + " was created; " + directory.remainingRestoreStep()
+                                    : "no data was deleted, so check the disk and try again"),
+                    e);
+        }
     }
 
     private static String replace(Path dataDir, Path raft, Path created) throws IOException {
@@ -261,13 +332,18 @@ public final class Recovery {
         if (Files.exists(raft)) {
             Path before = unusedName(dataDir);
             Files.move(raft, before);
+            force(dataDir);
             kept = before.toString();
         }
         Files.move(created, raft);
-        try (FileChannel parent = FileChannel.open(dataDir, StandardOpenOption.READ)) {
-            parent.force(true);
-        }
+        force(dataDir);
         return kept;
+    }
+
+    private static void force(Path directory) throws IOException {
+        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+            channel.force(true);
+        }
     }
 
     private static Path unusedName(Path dataDir) {

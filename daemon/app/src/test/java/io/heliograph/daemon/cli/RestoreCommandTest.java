@@ -2,16 +2,23 @@ package io.heliograph.daemon.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
+import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.Master;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.fakes.StateMachineFixture;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
+import io.heliograph.raft.atomix.log.DurableLog;
+import io.heliograph.raft.atomix.log.LogEntry;
 import io.heliograph.raft.atomix.log.LogPosition;
+import io.heliograph.raft.atomix.log.RaftDirectory;
 import io.heliograph.raft.atomix.membership.MemberHistory.MemberList;
 import io.heliograph.raft.atomix.snapshot.SnapshotEnvelope;
 import io.heliograph.testing.FreePorts;
@@ -20,7 +27,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,6 +69,119 @@ class RestoreCommandTest {
 
         assertThat(run.exitCode()).as(run.err()).isEqualTo(ExitCodes.PARTIAL);
         assertThat(run.err()).contains("raft.new was created", "delete it and try again");
+    }
+
+    @Test
+    void when_an_entry_cannot_be_applied_then_only_its_index_lets_the_restore_drop_it() throws Exception {
+        long kept = survive(publish("users"), new byte[] {-1}, publish("billing"));
+        byte[] log = Files.readAllBytes(data("raft/log"));
+        String advice = "--stop-before " + (kept + 1) + " --dry-run";
+
+        survivor().expectFailure(1, "up to entry " + kept, advice);
+        survivor("--stop-before=" + kept).expectFailure(1, advice);
+        survivor("--stop-before=" + (kept + 2)).expectFailure(1, advice);
+        Run dry = survivor("--stop-before=" + (kept + 1), "--dry-run");
+        assertThat(data("raft/log")).hasBinaryContent(log);
+        Run real = survivor("--stop-before=" + (kept + 1));
+
+        assertThat(List.of(dry, real)).allSatisfy(run -> assertThat(run.out())
+                .as(run.err())
+                .containsSubsequence(
+                        "2 clusters",
+                        "as of index " + kept,
+                        "entry " + kept + ": set-master users db2:1",
+                        "drops these",
+                        "unreadable command",
+                        "set-master billing db2:1")
+                .doesNotContain("secret"));
+        assertThat(data("raft.before-1/log")).hasBinaryContent(log);
+        assertThat(survivor("--dry-run").out()).contains("2 clusters", "drops no change");
+    }
+
+    @Test
+    void when_an_entry_fails_halfway_then_the_restore_keeps_none_of_it() throws Exception {
+        // the second command throws, because no key can have such a long value
+        long failing = survive(CommandCodec.encode(new Command.Batch(List.of(
+                new Command.AddCluster(setMaster("users", ""), null),
+                new Command.AddCluster(setMaster("billing", "1".repeat(600_000)), null)))));
+
+        Run run = survivor("--stop-before=" + failing, "--output=json");
+
+        JsonNode report = new ObjectMapper().readTree(run.out());
+        assertThat(report.path("clusters").asInt()).as(run.err()).isEqualTo(1);
+        assertThat(report.path("dropped").findValuesAsText("summary"))
+                .containsExactly("add-cluster users db2:1", "add-cluster billing db2:1");
+    }
+
+    @Test
+    void when_no_entry_fails_then_the_restore_refuses_to_drop_one() throws Exception {
+        String option = "--stop-before=" + survive(publish("users"));
+
+        survivor(option).expectFailure(1, "omit --stop-before");
+        offline("snapshot", "restore", "--abandon-group=test", "--snapshot=saved", option)
+                .expectFailure(2, "needs --survivor");
+    }
+
+    @Test
+    void when_a_restore_dies_between_its_renames_then_no_command_takes_the_node_for_empty() throws Exception {
+        survive(publish("users"));
+        survivor();
+        Files.move(data("raft"), data("raft.new"));
+
+        offline("bootstrap").expectFailure(10, "rename it to " + data("raft"));
+        survivor().expectFailure(10, "rename it to " + data("raft"));
+
+        Files.move(data("raft.new"), data("raft"));
+        assertThat(survivor("--dry-run").out()).contains("2 clusters");
+    }
+
+    @Test
+    void when_a_restore_dies_before_its_log_is_complete_then_the_advice_is_to_repeat_it() throws Exception {
+        survive();
+        survivor();
+        Files.move(data("raft"), data("raft.new"));
+        Files.delete(data("raft.new/identity"));
+
+        restore(directory.resolve("saved")).expectFailure(10, "delete it and try again");
+    }
+
+    /** Creates a node with one cluster in its snapshot. Returns the index of the first command in its log. */
+    private long survive(byte[]... commands) throws Exception {
+        assertThat(restore(save(FailoverPolicy.NONE)).exitCode()).isZero();
+        RaftDirectory files = RaftDirectory.open(data("raft"));
+        LogPosition start = Objects.requireNonNull(SnapshotEnvelope.read(files)).position();
+        DurableLog log = DurableLog.open(files, start, (code, message, cause) -> {
+            throw new AssertionError(message, cause);
+        });
+        for (byte[] command : commands) {
+            log.append(new LogEntry(LogEntry.Type.COMMAND, start.term(), command));
+        }
+        log.closeFile();
+        return start.index() + 1;
+    }
+
+    private static byte[] publish(String alias) {
+        return CommandCodec.encode(setMaster(alias, ""));
+    }
+
+    private static Command.SetMaster setMaster(String alias, String ipv4) {
+        Master master = new Master(HostPort.parse("db2:1"), ipv4, "");
+        return new Command.SetMaster(alias, "mysql/master", master, null, true, "secret", 1, 0);
+    }
+
+    private Path data(String name) {
+        return directory.resolve("data").resolve(name);
+    }
+
+    private Run survivor(String... options) {
+        return offline(Stream.concat(
+                        Stream.of("snapshot", "restore", "--survivor", "--abandon-group=test"), Stream.of(options))
+                .toArray(String[]::new));
+    }
+
+    private Run offline(String... arguments) {
+        return Run.of(Stream.concat(Stream.of(arguments), Stream.of("--config=" + directory.resolve("h.yaml")))
+                .toArray(String[]::new));
     }
 
     private Run restore(Path snapshot) throws IOException {

@@ -89,7 +89,12 @@ final class StateMachineDriver {
             try {
                 task.run();
             } catch (Throwable e) {
-                failStop.stop(FailStop.STATE_MACHINE, "cannot " + action + ": " + e.getMessage(), e);
+                failStop.stop(
+                        FailStop.STATE_MACHINE,
+                        "cannot " + action + ": " + (e.getMessage() == null ? e : e.getMessage())
+                                + "; keep the data directory, because other nodes may stop for the same reason,"
+                                + " and see 'The nodes stop at the same entry' in docs/how-to/restore.md",
+                        e);
             }
         });
     }

@@ -54,9 +54,11 @@ final class RollingUpgrade implements Endurance.Steps {
         install(dc2, Build.FORMER);
         install(dc3, Build.FORMER);
 
-        for (DataCentre centre : List.of(dc3, dc2, dc1)) {
-            install(centre, Build.CURRENT);
-        }
+        // the order of docs/how-to/upgrading.md: the current build leads before the last node ends the way back
+        install(dc3, Build.CURRENT);
+        install(dc2, Build.CURRENT);
+        lead(dc2, endurance::switchOver);
+        install(dc1, Build.CURRENT);
         lead(dc1, endurance::switchOver);
     }
 

@@ -7,6 +7,7 @@ import java.io.File;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -52,10 +53,15 @@ class StartScriptIT {
         String[] server = {"server", "--config", "nosuch"};
         assertThat(run(script, watched, out, server).stdout()).doesNotContain(FROM_ARCHIVE);
 
-        assertThat(run(script, Map.of(), out, "warm-up")).isEqualTo(new CliResult(0, "", ""));
+        Path strict = Files.writeString(
+                script.resolveSibling("strict"), "#!/bin/sh\numask 077\nexec \"${0%/*}/heliograph\" \"$@\"\n");
+        Files.setPosixFilePermissions(strict, Files.getPosixFilePermissions(script));
+        assertThat(run(strict, Map.of(), out, "warm-up")).isEqualTo(new CliResult(0, "", ""));
 
         assertThat(run(script, watched, out, server).stdout()).contains(FROM_ARCHIVE);
         assertThat(home.resolve("cache")).isDirectoryContaining("glob:**server.jsa");
+        assertThat(Files.getPosixFilePermissions(home.resolve("cache/server.jsa")))
+                .contains(PosixFilePermission.OTHERS_READ);
     }
 
     @ParameterizedTest

@@ -28,7 +28,7 @@ final class BootstrapCommand extends CliCommand {
 
     @Override
     public Integer call() throws ConfigurationException, StartupException {
-        Configuration configuration = config.load();
+        Configuration configuration = config.loadAsOwner();
         boolean isDone = Bootstrap.isDone(configuration);
         List<String> notChecked = isDone ? List.of() : Bootstrap.run(configuration);
         String node = configuration.node().id();

@@ -24,4 +24,17 @@ final class ConfigOption {
     Configuration load() throws ConfigurationException {
         return ConfigurationLoader.load(file, System.getenv());
     }
+
+    /** As {@link #load}, for a command that writes to the data directory. Refuses root on the node of another user. */
+    Configuration loadAsOwner() throws ConfigurationException {
+        // the data directory may not exist yet, and the owner of the configuration chooses its path
+        RootGuard.checkDirectoryOf(file);
+        RootGuard.checkOwner(file);
+        Configuration configuration = load();
+        Path dataDir = configuration.node().dataDir();
+        RootGuard.checkOwner(dataDir);
+        // a volume can belong to root, and be writable for the service's group
+        RootGuard.checkOwner(dataDir.resolve("node.json"));
+        return configuration;
+    }
 }

@@ -11,10 +11,13 @@ import io.heliograph.daemon.config.Version;
 import io.heliograph.daemon.text.Redactor;
 import io.heliograph.daemon.text.SafeText;
 import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipOutputStream;
 import org.jspecify.annotations.Nullable;
@@ -110,16 +114,20 @@ final class DebugCommand extends ClientCommand {
         Redactor redactor =
                 new Redactor(authorization().map(header -> header.replaceFirst("^\\w+ ([^.]*\\.)?", "")).stream()
                         .toList());
+        // opened only once, because the directory's owner could replace the file with a link
+        WritableByteChannel channel;
         try {
-            Files.createFile(
-                    target, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            channel = Files.newByteChannel(
+                    target,
+                    Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
+                    PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
         } catch (FileAlreadyExistsException e) {
             throw CliException.refused(target + " already exists; nothing was written");
         } catch (IOException e) {
             throw CliException.refused(
                     "cannot create " + target + "; name a FILE in a directory that you can write to");
         }
-        try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(target))) {
+        try (ZipOutputStream zip = new ZipOutputStream(Channels.newOutputStream(channel))) {
             for (Map.Entry<String, JsonNode> entry : entries.entrySet()) {
                 zip.putNextEntry(new ZipEntry("heliograph-debug/" + entry.getKey()));
                 String text = SafeText.json(StreamingJson.pretty(redactor.forSharing(entry.getValue()))) + "\n";

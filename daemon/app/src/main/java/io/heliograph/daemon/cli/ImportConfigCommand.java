@@ -15,8 +15,10 @@ import io.heliograph.daemon.config.TokensFile;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -138,6 +140,7 @@ final class ImportConfigCommand extends CliCommand {
     }
 
     private static void write(Path target, String text, OrchestratorImport.Result result) {
+        RootGuard.checkDirectoryOf(target);
         Path tokens = target.resolveSibling("tokens.yaml");
         Tokens known = result.tokens();
         List<Path> files = new ArrayList<>(known == null ? List.of(target) : List.of(tokens, target));
@@ -147,7 +150,7 @@ final class ImportConfigCommand extends CliCommand {
             throw CliException.refused("the directory " + directory + " does not exist; nothing was written");
         }
         for (Path each : files) {
-            if (Files.exists(each)) {
+            if (Files.exists(each, LinkOption.NOFOLLOW_LINKS)) {
                 throw CliException.refused(each + " already exists; nothing was written");
             }
         }
@@ -158,7 +161,7 @@ final class ImportConfigCommand extends CliCommand {
             if (known != null) {
                 TokensFile.write(tokens, known);
             }
-            Files.writeString(target, text);
+            Files.writeString(target, text, StandardOpenOption.CREATE_NEW);
         } catch (IOException e) {
             throw CliException.refused("cannot write to the directory of " + target + ": " + e)
                     .after(files.stream()

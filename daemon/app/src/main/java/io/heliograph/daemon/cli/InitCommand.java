@@ -91,6 +91,7 @@ final class InitCommand extends CliCommand {
     @Override
     public Integer call() throws StartupException {
         Path target = directory == null ? Path.of(group) : directory;
+        RootGuard.checkOwner(target);
         Deployment deployment;
         List<Node> created;
         Map<Path, FileTime> before = files(target);
@@ -153,6 +154,7 @@ final class InitCommand extends CliCommand {
                 .environment()
                 .settingsFile()
                 .orElseThrow(() -> CliException.usage("--configure-cli needs the variable HOME or XDG_CONFIG_HOME"));
+        RootGuard.checkDirectoryOf(file);
         Path installedCa = file.resolveSibling("ca.pem");
         Path ownCa = cli.resolve("ca.pem");
         if (Files.exists(file)

@@ -25,7 +25,7 @@ final class ServerCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws ConfigurationException, StartupException, InterruptedException {
-        Configuration configuration = config.load();
+        Configuration configuration = config.loadAsOwner();
         // close idle connections before the other node does, after 30 s: a write on a closing connection could get lost
         System.setProperty("jdk.httpclient.keepalive.timeout", "15");
         // after a failover, the DNS name of a master can resolve to another address

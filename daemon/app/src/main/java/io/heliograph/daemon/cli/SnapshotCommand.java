@@ -200,7 +200,7 @@ final class SnapshotCommand {
 
         @Override
         public Integer call() throws ConfigurationException, StartupException {
-            Configuration configuration = config.load();
+            Configuration configuration = config.loadAsOwner();
             if (!group.equals(configuration.group())) {
                 throw CliException.usage("the configuration belongs to group '" + configuration.group() + "', not '"
                         + group + "'; nothing was changed");

@@ -59,6 +59,7 @@ final class TokenCommand implements Callable<Integer> {
         Path file;
 
         static void write(Path file, Map<String, Token> tokens, Tokens before) {
+            RootGuard.checkDirectoryOf(file);
             try {
                 TokensFile.write(file, new Tokens(tokens, before.certificates()));
             } catch (IOException e) {
@@ -132,6 +133,9 @@ final class TokenCommand implements Callable<Integer> {
                 Tokens.checkClusters(given, clusters);
             } catch (IllegalArgumentException e) {
                 throw CliException.usage("--cluster " + e.getMessage());
+            }
+            if (secretFile != null) {
+                RootGuard.checkDirectoryOf(secretFile);
             }
             String secret = passwordFile == null ? SecretHash.generate() : password(passwordFile);
             SecretHash hash = passwordFile == null ? SecretHash.ofGenerated(secret) : SecretHash.ofPassword(secret);

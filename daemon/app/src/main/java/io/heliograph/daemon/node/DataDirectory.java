@@ -11,6 +11,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -104,8 +105,14 @@ public final class DataDirectory implements AutoCloseable {
             }
             return channel;
         } catch (IOException e) {
-            throw new StartupException(1, "data directory " + directory + " cannot be used: " + e, e);
+            throw unusable(directory, e);
         }
+    }
+
+    private static StartupException unusable(Path directory, IOException cause) {
+        return cause instanceof AccessDeniedException
+                ? StartupException.of(cause, directory, "")
+                : new StartupException(1, "data directory " + directory + " cannot be used: " + cause, cause);
     }
 
     private static @Nullable FileLock tryLock(FileChannel channel) throws IOException {
@@ -163,7 +170,9 @@ public final class DataDirectory implements AutoCloseable {
         } catch (JsonProcessingException e) {
             throw corrupted(identity, "it is not JSON");
         } catch (IOException e) {
-            throw corrupted(identity, e.toString());
+            throw e instanceof AccessDeniedException
+                    ? unusable(identity.resolveSibling(""), e)
+                    : corrupted(identity, e.toString());
         }
     }
 
@@ -185,7 +194,7 @@ public final class DataDirectory implements AutoCloseable {
                                 + " has a log in raft/ but no node.json, so the log may belong to another node; restore node.json");
             }
         } catch (IOException e) {
-            throw new StartupException(1, "data directory " + directory + " cannot be used: " + e, e);
+            throw unusable(directory, e);
         }
     }
 

@@ -3,6 +3,7 @@ package io.heliograph.daemon.node;
 import io.heliograph.raft.CorruptLogException;
 import io.heliograph.raft.FailStop;
 import io.heliograph.raft.NotBootstrappedException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -34,10 +35,17 @@ public final class StartupException extends Exception {
         } catch (StartupException e) {
             return e;
         }
-        String message = String.valueOf(failure.getMessage());
         if (failure instanceof StartupException known) {
             return known;
-        } else if (failure instanceof CorruptLogException) {
+        }
+        // before the other cases, whose advice is to replace the data
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof AccessDeniedException denied) {
+                return accessDenied(denied, dataDir);
+            }
+        }
+        String message = String.valueOf(failure.getMessage());
+        if (failure instanceof CorruptLogException) {
             return new StartupException(FailStop.CORRUPTED_DATA, message, failure);
         } else if (failure instanceof NotBootstrappedException) {
             return new StartupException(FailStop.NOT_BOOTSTRAPPED, message, failure);
@@ -45,6 +53,16 @@ public final class StartupException extends Exception {
             throw bug;
         }
         return new StartupException(1, context + message, failure);
+    }
+
+    private static StartupException accessDenied(AccessDeniedException denied, Path dataDir) {
+        Path file = Path.of(String.valueOf(denied.getFile()));
+        return new StartupException(
+                1,
+                "user " + System.getProperty("user.name") + " has no permission for " + file
+                        + "; run the command as the service's user, and make that user the owner of "
+                        + (file.startsWith(dataDir) ? dataDir + " and its files (chown -R)" : file),
+                denied);
     }
 
     /** Exit code for the process. */

@@ -3,6 +3,8 @@ package io.heliograph.daemon.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.heliograph.raft.CorruptLogException;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -34,6 +36,16 @@ class DataDirectoryTest {
     private void identity(String text) throws Exception {
         Files.createDirectories(data());
         Files.writeString(data().resolve("node.json"), text);
+    }
+
+    @Test
+    void when_a_file_belongs_to_another_user_then_the_advice_is_to_change_its_owner() {
+        Exception failure = new CorruptLogException(
+                "move the directory away", new AccessDeniedException(data() + "/raft/identity"));
+
+        assertThat(StartupException.of(failure, data(), ""))
+                .hasMessageContainingAll("raft/identity", "chown -R")
+                .hasMessageNotContaining("move");
     }
 
     @Test

@@ -10,6 +10,9 @@ public final class ErrorMessages {
     private static final int MAX_CHARACTERS = 400;
     private static final int MAX_DEPTH = 8;
 
+    /** A store can send megabytes, which are not worth copying. */
+    private static final int MAX_INPUT_CHARACTERS = 100_000;
+
     private ErrorMessages() {}
 
     /**
@@ -41,7 +44,9 @@ public final class ErrorMessages {
 
     /** Replaces line breaks and control characters by spaces, and shortens {@code text} to 400 characters. */
     public static String oneLine(String text) {
-        String line = text.replaceAll("[\\s\\p{Cntrl}]+", " ").strip();
+        String line = text.substring(0, Math.min(text.length(), MAX_INPUT_CHARACTERS))
+                .replaceAll("[\\s\\p{Cntrl}]+", " ")
+                .strip();
         return line.length() <= MAX_CHARACTERS ? line : line.substring(0, MAX_CHARACTERS - 1) + "…";
     }
 }

@@ -50,11 +50,14 @@ public final class Fences {
 
     /**
      * The heads whose fence can give a key its revision: the key itself, then the paths above it, the closest first.
+     * A path that is longer than {@link Limits#MAX_KEY_BYTES} is never a head.
      */
     public static List<String> possibleHeads(String key) {
         List<String> heads = new ArrayList<>();
         for (int end = key.length(); end > 0; end = key.lastIndexOf('/', end - 1)) {
-            heads.add(key.substring(0, end));
+            if (end <= Limits.MAX_KEY_BYTES) {
+                heads.add(key.substring(0, end));
+            }
         }
         return heads;
     }

@@ -1,8 +1,6 @@
 package io.heliograph.kv.etcd;
 
-import io.etcd.jetcd.api.AuthGrpc;
 import io.etcd.jetcd.api.AuthenticateRequest;
-import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.TxnRequest;
 import io.etcd.jetcd.api.TxnResponse;
 import io.grpc.CallOptions;
@@ -170,7 +168,7 @@ final class EtcdConnection implements AutoCloseable {
             try {
                 return ClientCalls.blockingUnaryCall(
                         withHeaders(),
-                        KVGrpc.getTxnMethod(),
+                        BoundedResponses.TXN,
                         options().withStreamTracerFactory(onSend(isSent)),
                         request);
             } catch (StatusRuntimeException e) {
@@ -189,7 +187,7 @@ final class EtcdConnection implements AutoCloseable {
                     .setPassword(password)
                     .build();
             try {
-                return ClientCalls.blockingUnaryCall(channel, AuthGrpc.getAuthenticateMethod(), options(), login)
+                return ClientCalls.blockingUnaryCall(channel, BoundedResponses.AUTHENTICATE, options(), login)
                         .getToken();
             } catch (StatusRuntimeException e) {
                 if (e.getStatus().getCode() == Status.Code.FAILED_PRECONDITION) {

@@ -191,7 +191,7 @@ final class EtcdDelivery {
     static Optional<String> value(ResponseOp response) {
         return response.getResponseRange().getKvsList().stream()
                 .map(KeyValue::getValue)
-                .map(ByteString::toStringUtf8)
+                .map(EtcdKeys::text)
                 .findFirst();
     }
 }

@@ -1,6 +1,7 @@
 package io.heliograph.kv.etcd;
 
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.StoreResult;
 
@@ -31,6 +32,9 @@ final class EtcdFailure extends Exception {
     }
 
     static EtcdFailure of(String endpoint, Status status, boolean mayHaveArrived) {
+        if (status.getCause() instanceof StatusRuntimeException whileParsing) {
+            return of(endpoint, whileParsing.getStatus(), mayHaveArrived);
+        }
         String description = String.valueOf(status.getDescription());
         String text = status.getCode() == Status.Code.DEADLINE_EXCEEDED
                 ? "no response within the timeout"
@@ -44,7 +48,8 @@ final class EtcdFailure extends Exception {
             return Kind.STALE_TOKEN;
         } else if (description.contains("authentication failed")) {
             return Kind.LOGIN;
-        } else if (description.contains("gRPC message exceeds maximum size")) {
+        } else if (description.contains("gRPC message exceeds maximum size")
+                || description.equals(BoundedResponses.TOO_LARGE)) {
             return Kind.RESPONSE_TOO_LARGE;
         }
         boolean isRefused = code == Status.Code.INVALID_ARGUMENT

@@ -24,13 +24,21 @@ record EtcdKeys(String prefix) {
      */
     private static final long MAX_KEYS_IN_RANGE = StoreAdapter.MAX_READ_BYTES / ReadBudget.ENTRY_BYTES;
 
+    /** More than etcd accepts by default, and more than any key or value of Heliograph. */
+    private static final int MAX_TEXT_BYTES = 2 << 20;
+
+    /** Decodes a key or a value. A huge one is cut off, because parsers and messages make several copies of it. */
+    static String text(ByteString bytes) {
+        return bytes.substring(0, Math.min(bytes.size(), MAX_TEXT_BYTES)).toStringUtf8();
+    }
+
     ByteString of(String key) {
         return ByteString.copyFromUtf8(prefix + key);
     }
 
     /** The inverse of {@link #of}. */
     String keyOf(KeyValue stored) {
-        return stored.getKey().toStringUtf8().substring(prefix.length());
+        return text(stored.getKey()).substring(prefix.length());
     }
 
     RequestOp get(String key) {

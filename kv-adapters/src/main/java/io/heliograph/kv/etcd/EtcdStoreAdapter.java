@@ -204,9 +204,7 @@ public final class EtcdStoreAdapter implements StoreAdapter {
                 if (range.getMore()) {
                     throw new ReadLimitExceededException(settings.name(), what, MAX_READ_BYTES);
                 }
-                range.getKvsList()
-                        .forEach(each ->
-                                found.put(keys.keyOf(each), each.getValue().toStringUtf8()));
+                range.getKvsList().forEach(each -> found.put(keys.keyOf(each), EtcdKeys.text(each.getValue())));
             }
             return found;
         } catch (EtcdFailure e) {

@@ -1,11 +1,12 @@
 package io.heliograph.kv.etcd;
 
 import io.etcd.jetcd.api.WatchCreateRequest;
-import io.etcd.jetcd.api.WatchGrpc;
 import io.etcd.jetcd.api.WatchRequest;
 import io.etcd.jetcd.api.WatchResponse;
+import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.stub.ClientCallStreamObserver;
+import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.heliograph.kv.Deadline;
 import io.heliograph.kv.ErrorMessages;
@@ -35,7 +36,7 @@ final class EtcdWatch implements ResumingWatch.Stream, StreamObserver<WatchRespo
         this.keys = keys;
         this.changed = changed;
         this.requests = (ClientCallStreamObserver<WatchRequest>)
-                WatchGrpc.newStub(channel).watch(this);
+                ClientCalls.asyncBidiStreamingCall(channel.newCall(BoundedResponses.WATCH, CallOptions.DEFAULT), this);
         for (String path : paths) {
             if (!failure.isDone()) {
                 add(path, deadline);

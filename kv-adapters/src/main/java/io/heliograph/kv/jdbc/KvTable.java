@@ -55,7 +55,7 @@ final class KvTable {
         delete = "delete from " + table + " where store_key = ?";
         updateOwner = "update " + table
                 + " set store_value = ?, last_updated = current_timestamp where store_key = ? and store_value = ?";
-        selectRevisions = "select store_key, revision from " + table + " where store_key in ";
+        selectRevisions = "select substr(store_key, 1, 600), revision from " + table + " where store_key in ";
         selectHighest = "select max(revision) from " + table + " where store_key like '" + Fences.TOMBSTONES
                 + "%' and revision <= " + Revision.MAX_VALUE;
         selectAll = "select " + COLUMNS + " from " + table;
@@ -136,12 +136,18 @@ final class KvTable {
             return;
         }
         String parameters = "(" + "?, ".repeat(keys.size() - 1) + "?)";
-        try (PreparedStatement statement = connection.prepareStatement(sql + parameters)) {
+        // the drivers hold the whole result in memory, and a view can have any number of rows for a key
+        String limit = " limit " + (keys.size() + 1);
+        try (PreparedStatement statement = connection.prepareStatement(sql + parameters + limit)) {
             for (int i = 0; i < keys.size(); i++) {
                 statement.setString(i + 1, keys.get(i));
             }
             try (ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
+                for (int count = 1; rows.next(); count++) {
+                    if (count > keys.size()) {
+                        throw new Schema.UnusableTableException(
+                                "the table has several rows for one key; make store_key its primary key");
+                    }
                     handler.handle(rows);
                 }
             }
@@ -214,7 +220,7 @@ final class KvTable {
 
     /** The owner; empty if the table has none. */
     Optional<String> owner(Connection connection) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement(selectAll + " where store_key = ?")) {
+        try (PreparedStatement statement = connection.prepareStatement(selectAll + " where store_key = ? limit 1")) {
             statement.setString(1, Owner.KEY);
             try (ResultSet rows = statement.executeQuery()) {
                 return rows.next() ? Optional.of(rows.getString(2)) : Optional.empty();

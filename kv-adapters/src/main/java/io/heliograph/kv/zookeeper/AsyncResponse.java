@@ -11,6 +11,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.IntUnaryOperator;
 import org.apache.zookeeper.AddWatchMode;
 import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.HeliographClientLimits;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.OpResult;
@@ -70,23 +71,17 @@ final class AsyncResponse<T> {
     /** Reads the names of a node's children, and the size of the node's data. Drops them if they exceed the budget. */
     static AsyncResponse<Znode.Children> children(ZooKeeper client, String path, ReadBudget budget) {
         AsyncResponse<Znode.Children> response = new AsyncResponse<>();
-        client.getChildren(
+        HeliographClientLimits.getChildren(
+                client,
                 path,
-                false,
+                name -> budget.take((long) ReadBudget.ENTRY_BYTES + path.length() + name.length()),
                 (int rc, String p, Object context, @Nullable List<String> names, @Nullable Stat stat) ->
                         response.complete(
                                 rc,
-                                names == null || stat == null || !budget.take(bytesOf(path, names))
+                                names == null || stat == null
                                         ? null
-                                        : new Znode.Children(names, stat.getDataLength())),
-                null);
+                                        : new Znode.Children(names, stat.getDataLength())));
         return response;
-    }
-
-    private static long bytesOf(String parent, List<String> children) {
-        return children.stream()
-                .mapToLong(name -> (long) ReadBudget.ENTRY_BYTES + parent.length() + name.length())
-                .sum();
     }
 
     /** Creates a node without data. */

@@ -6,6 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import org.apache.zookeeper.HeliographClientLimits;
 import org.apache.zookeeper.client.ZKClientConfig;
 import org.apache.zookeeper.common.ClientX509Util;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +29,8 @@ final class ClientTlsConfigurer implements AutoCloseable {
     /** Adds the TLS settings to the configuration of a client. */
     void configure(ZKClientConfig config) throws EnsembleUnavailableException {
         config.setProperty(ZKClientConfig.SECURE_CLIENT, "true");
-        config.setProperty(ZKClientConfig.ZOOKEEPER_CLIENT_CNXN_SOCKET, "org.apache.zookeeper.ClientCnxnSocketNetty");
+        config.setProperty(
+                ZKClientConfig.ZOOKEEPER_CLIENT_CNXN_SOCKET, HeliographClientLimits.NettySocket.class.getName());
         try (ClientX509Util names = new ClientX509Util()) {
             config.setProperty(names.getSslHostnameVerificationEnabledProperty(), "true");
             config.setProperty(names.getSslTruststoreTypeProperty(), PEM);

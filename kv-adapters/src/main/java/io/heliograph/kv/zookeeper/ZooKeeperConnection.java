@@ -15,6 +15,7 @@ import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.imps.CuratorFrameworkState;
 import org.apache.curator.framework.recipes.watch.PersistentWatcher;
 import org.apache.curator.retry.RetryForever;
+import org.apache.zookeeper.HeliographClientLimits;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ZKClientConfig;
@@ -186,6 +187,9 @@ final class ZooKeeperConnection implements AutoCloseable {
             created.setProperty(ZKConfig.JUTE_MAXBUFFER, Integer.toString(MAX_RESPONSE_BYTES));
             if (tls != null) {
                 tls.configure(created);
+            } else {
+                created.setProperty(
+                        ZKClientConfig.ZOOKEEPER_CLIENT_CNXN_SOCKET, HeliographClientLimits.NioSocket.class.getName());
             }
             if (login != null && access.isSasl()) {
                 SaslLogins.add(created, login);

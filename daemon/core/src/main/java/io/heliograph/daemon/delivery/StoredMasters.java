@@ -77,7 +77,7 @@ record StoredMasters(StoreWithLayout store, String prefix, long epoch) {
         return entries.stream()
                 .filter(entry -> !entry.revision().equals(Revision.NONE) && DesiredState.isBelow(entry.key(), root))
                 .flatMap(entry ->
-                        Stream.of(entry.key().split("/", -1)).skip(depth).limit(1))
+                        Stream.of(entry.key().split("/", depth + 2)).skip(depth).limit(1))
                 .filter(StoredMasters::isAlias)
                 .map(alias -> prefix + "/" + alias)
                 .toList();

@@ -510,5 +510,5 @@ export function nextStep({ cluster, remedy: { action } }, overview) {
     return nothing;
   }
   const { denied } = overview.clusters.find((row) => !isForGroup && row.alias === cluster) ?? overview;
-  return button(label, denied, () => openDialog(cluster, action.server), "primary");
+  return button(label, action.kind === "rebuild" ? overview.rebuildDenied : denied, () => openDialog(cluster, action.server), "primary");
 }

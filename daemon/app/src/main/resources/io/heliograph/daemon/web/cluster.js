@@ -15,7 +15,7 @@ function tierOf(server, topology, path = []) {
   return source ? tierOf(source, topology, [...path, server]) + 1 : 1;
 }
 
-function serverCard(server, topology, denied) {
+function serverCard(server, topology, denied, rebuildDenied) {
   const isMaster = server.server === topology.master;
   const maintenance = topology.monitoring.maintenance.find((each) => each.server === server.server);
   const hasReplicaActions = !isMaster && topology.monitoring.kind === "mysql" && !topology.rebuilds.some((each) => each.server === server.server && each.running);
@@ -43,14 +43,14 @@ function serverCard(server, topology, denied) {
         ? button("End maintenance…", denied, () => actions.endMaintenance(topology.alias, server.server), "small")
         : button("Maintenance…", denied, () => actions.beginMaintenance(topology.alias, server.server), "small")}
       ${hasReplicaActions ? button("Promote…", denied, () => actions.reparent(topology, promotion, server.server), "small") : nothing}
-      ${hasReplicaActions ? button("Rebuild…", denied, () => actions.rebuild(topology, server.server), "small") : nothing}
+      ${hasReplicaActions ? button("Rebuild…", rebuildDenied, () => actions.rebuild(topology, server.server), "small") : nothing}
       ${topology.monitoring.prefer.includes(server.server) ? html`<span class="tag">preferred</span>` : nothing}
       ${topology.monitoring.noPromote.includes(server.server) ? html`<span class="tag excluded">never promoted</span>` : nothing}
     </div>
   </article>`;
 }
 
-function diagram(topology, denied) {
+function diagram(topology, denied, rebuildDenied) {
   const tierCount = Math.max(...topology.servers.map((server) => tierOf(server, topology))) + 1;
   const dataCentres = [...new Set(topology.servers.map((server) => server.dataCentre))].sort();
   const tier = (dataCentre, number) => topology.servers.filter((server) => server.dataCentre === dataCentre && tierOf(server, topology) === number);
@@ -58,7 +58,7 @@ function diagram(topology, denied) {
     ${dataCentres.map(
       (name) => html`<div class="data-centre">
         <h3>${name ?? "Data centre not declared"}</h3>
-        ${Array.from({ length: tierCount }, (none, number) => html`<div class="tier">${tier(name, number).map((server) => serverCard(server, topology, denied))}</div>`)}
+        ${Array.from({ length: tierCount }, (none, number) => html`<div class="tier">${tier(name, number).map((server) => serverCard(server, topology, denied, rebuildDenied))}</div>`)}
       </div>`
     )}
     <svg aria-hidden="true"></svg>
@@ -208,7 +208,7 @@ export function clusterView({ overview, cluster, topology: servers, history }) {
     ${topology
       ? html`${operation(topology, row.denied)} ${rebuilds(true)} ${isAutomated ? readiness(overview, row, topology) : nothing}
           <h2>Replication</h2>
-          ${diagram(topology, row.denied)} ${probes(topology)} ${rebuilds(false)}
+          ${diagram(topology, row.denied, overview.rebuildDenied)} ${probes(topology)} ${rebuilds(false)}
           ${canReparent && !isAutomated ? html`<details><summary>Failover readiness</summary>${readiness(overview, row, topology)}</details>` : nothing}`
       : nothing}
     ${keys(cluster, row)}

@@ -58,6 +58,7 @@ public record OverviewApi(LocalNode node, StatusApi status, LiveController contr
             int matching,
             @Nullable String caller,
             @Nullable String denied,
+            @Nullable String rebuildDenied,
             @Nullable Instant pausedUntil,
             @JsonUnwrapped LocalNode.Age age,
             StatusApi.GroupStatus status,
@@ -172,6 +173,9 @@ public record OverviewApi(LocalNode node, StatusApi status, LiveController contr
                 matching.size(),
                 caller.nameInHistory().isEmpty() ? null : caller.name(),
                 denial(caller, null),
+                request.isByAdmin()
+                        ? null
+                        : caller.name() + " has the role " + caller.role().word() + "; a rebuild needs the role admin",
                 ClusterJson.deadline(node.state().pausedUntil()),
                 node.age(),
                 status.render(health, MAX_PROBLEMS),

@@ -1272,6 +1272,7 @@ components:
         waiting: { description: "Their aliases, up to the limit.", type: array, items: { type: string } }
         caller: { description: The name of the token or certificate; null without authentication., type: [string, "null"] }
         denied: { description: Why the caller may not change the whole group; null if it may., type: [string, "null"] }
+        rebuildDenied: { description: Why the caller may not rebuild a server; null if it may., type: [string, "null"] }
         quorum: { description: "If false, the responding node may have missed changes.", type: boolean }
         asOf: { $ref: "#/components/schemas/AsOf" }
         pausedUntil: { description: The end of the pause of all clusters., $ref: "#/components/schemas/Deadline" }
@@ -1311,7 +1312,7 @@ components:
                   additionalProperties: false
             required: [alias, master, denied, replicas, replicating, lagSeconds, health, failover, changedAt, named]
             additionalProperties: false
-      required: [status, total, monitored, matching, waitingCount, waiting, caller, denied, quorum, asOf, pausedUntil, nodes, clusters]
+      required: [status, total, monitored, matching, waitingCount, waiting, caller, denied, rebuildDenied, quorum, asOf, pausedUntil, nodes, clusters]
       additionalProperties: false
     Topology:
       type: object

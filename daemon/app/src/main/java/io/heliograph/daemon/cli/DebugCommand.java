@@ -40,8 +40,9 @@ import picocli.CommandLine.Parameters;
         description = {
             "Write an archive for a bug report.",
             "The archive contains the group's status, and each node's version, configuration, view"
-                    + " of the servers and recent timelines. It leaves out passwords, tokens, private keys and"
-                    + " the output of hooks, but it names hosts and users. The command needs the role admin,"
+                    + " of the servers, recent timelines and recent log lines. It leaves out passwords, tokens,"
+                    + " private keys, each --reason and the output of hooks, but it names hosts and users."
+                    + " The command needs the role admin,"
                     + " and works without a leader."
         },
         footer = {"heliograph debug", "heliograph debug incident.zip"})

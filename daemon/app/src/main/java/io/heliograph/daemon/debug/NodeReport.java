@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializer;
 import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.command.ServerState.SemiSyncRole;
+import io.heliograph.command.Step;
 import io.heliograph.command.Verdict;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.ConfigurationSecrets;
@@ -19,6 +20,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.LiveController;
+import io.heliograph.daemon.log.RecentLog;
 import io.heliograph.daemon.text.Redactor;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.RegisteredCluster;
@@ -100,6 +102,7 @@ public record NodeReport(
         Collections.reverse(history);
         addList(report, "clusters", clustersByRelevance(), this::describe);
         addList(report, "history", history, change -> change);
+        report.set("log", JSON.valueToTree(RecentLog.ofProcess().lines()));
         return new Redactor(secrets).forSharing(report).toString();
     }
 
@@ -127,12 +130,26 @@ public record NodeReport(
         return new ClusterPart(cluster, servers);
     }
 
+    /** An operator can type any password into a reason. The step that starts a timeline repeats the reason. */
+    private static void removeReasons(JsonNode json) {
+        if (json instanceof ObjectNode object) {
+            boolean isStart =
+                    object.path("type").asText().equals(Step.Type.STARTED.name()) && !object.hasNonNull("event");
+            String field = isStart ? "detail" : "reason";
+            if (!object.path(field).asText().isEmpty()) {
+                object.put(field, Redactor.MARK);
+            }
+        }
+        json.forEach(NodeReport::removeReasons);
+    }
+
     /** Adds as many items as fit, and the number of the others. */
     private static <T> void addList(ObjectNode report, String name, List<T> items, Function<T, Object> describe) {
         ArrayNode list = report.putArray(name);
         int characters = 0;
         for (T item : items) {
             JsonNode json = JSON.valueToTree(describe.apply(item));
+            removeReasons(json);
             characters += json.toString().length();
             if (characters > MAX_LIST_CHARACTERS) {
                 break;

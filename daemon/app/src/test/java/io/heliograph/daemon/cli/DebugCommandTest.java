@@ -3,6 +3,8 @@ package io.heliograph.daemon.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
 import io.heliograph.daemon.Daemon;
@@ -13,18 +15,25 @@ import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
 import io.heliograph.daemon.node.Bootstrap;
+import io.heliograph.raft.net.TlsContext;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -34,6 +43,7 @@ import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
+import org.slf4j.LoggerFactory;
 
 /** {@code heliograph debug}. Every secret that the test chooses contains {@code PLANTED}. */
 @Isolated("a node sets the log level of the process")
@@ -164,6 +174,9 @@ class DebugCommandTest {
     void when_every_kind_of_secret_is_planted_then_the_archive_has_the_facts_and_none_of_the_secrets()
             throws Exception {
         HttpServer echo = echoingServer();
+        Logger logger = (Logger) LoggerFactory.getLogger("io.heliograph");
+        logger.setLevel(Level.INFO);
+        logger.setAdditive(false); // keeps the console quiet
         List<String> secrets = new ArrayList<>(List.of(
                 "PLANTED",
                 "sha256$",
@@ -186,8 +199,9 @@ class DebugCommandTest {
                     otherToken.split("\\.", 2)[1],
                     Files.readAllLines(directory.resolve("group/dc1/node.key")).get(2)));
             done("cluster add orders " + one.address() + " --server " + two.address());
-            done("switchover orders --ignore undeliverable --reason "
-                    + String.join(
+            done("switchover orders --ignore undeliverable --reason PLANTED-unknown");
+            LoggerFactory.getLogger(getClass())
+                    .info(String.join(
                             ",",
                             "pasted",
                             ownSecret,
@@ -196,6 +210,7 @@ class DebugCommandTest {
                             "PLANTED-zk",
                             "PLANTED-d",
                             "hooks/PLANTED-b?sig=PLANTED-c"));
+            giveReasons(one, two);
             one.moreStatus = Map.of("Last_SQL_Errno", "1062", "Last_SQL_Error", "Duplicate entry 'PLANTED-row'");
             await().atMost(Patience.seconds(30)).untilAsserted(() -> {
                 assertThat(done("cluster show orders -o json")).contains("PLANTED-hook", "1062");
@@ -212,6 +227,7 @@ class DebugCommandTest {
             assertThat(entries().values().stream().flatMap(String::lines))
                     .filteredOn(line -> secrets.stream().anyMatch(line::contains))
                     .isEmpty();
+            assertThat(entries().get("status.json")).contains("with the reason [redacted]");
             assertThat(entries().get("nodes.json")).contains("echo [redacted]");
             assertThat(entries().get("nodes/dc1.json"))
                     .contains(
@@ -220,6 +236,10 @@ class DebugCommandTest {
                             "heliograph_monitor",
                             "exit code 7: [redacted]",
                             "pasted",
+                            "Node dc1 of group test started",
+                            "Switchover of orders completed",
+                            "; reason: [redacted]",
+                            "/begin-downtime/[redacted]",
                             "PROMOTED",
                             "0-1:",
                             two.version);
@@ -227,7 +247,37 @@ class DebugCommandTest {
                     .isEqualTo(PosixFilePermissions.fromString("rw-------"));
         } finally {
             echo.stop(0);
+            logger.setLevel(null);
+            logger.setAdditive(true);
         }
+    }
+
+    /** Gives a reason in each way but a reparent. The reason of the downtime stays only in the log. */
+    private void giveReasons(FakeDatabase replica, FakeDatabase master) throws Exception {
+        String reason = " --reason PLANTED\";\nPLANTED";
+        done("cluster add users 127.0.0.1:2");
+        done("publish users 127.0.0.1:3" + reason);
+        done("pause --for 1h" + reason);
+        done("pause orders --for 1h" + reason);
+        done("maintenance " + master.address() + " --for 1h" + reason);
+        String server = replica.address().toString().replace(':', '/');
+        Path cli = directory.resolve("heliograph");
+        String endpoint = Files.readString(cli.resolve("cli.yaml")).replaceFirst("(?s).*?(https://[\\d.:]+).*", "$1");
+        HttpClient.newBuilder()
+                .sslContext(TlsContext.client(cli.resolve("ca.pem"), Optional.empty(), Instant.now())
+                        .context())
+                .build()
+                .send(
+                        HttpRequest.newBuilder(URI.create(endpoint + "/api/begin-downtime/" + server + "/me/PLANTED"))
+                                .header(
+                                        "Authorization",
+                                        "Bearer "
+                                                + Files.readString(cli.resolve("admin.token"))
+                                                        .strip())
+                                .header("Heliograph-Reason", "PLANTED")
+                                .build(),
+                        HttpResponse.BodyHandlers.discarding());
+        done("maintenance " + replica.address() + " --for 1h");
     }
 
     @Test

@@ -36,8 +36,9 @@ public final class Logging {
         }
     }
 
-    /** Logging of this process. */
+    /** Logging of this process. Also starts its {@link RecentLog}. */
     public static Logging ofProcess() {
+        RecentLog.ofProcess();
         return new Logging((LoggerContext) LoggerFactory.getILoggerFactory());
     }
 

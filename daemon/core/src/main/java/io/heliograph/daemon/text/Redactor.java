@@ -35,6 +35,10 @@ public final class Redactor {
                     // what follows the reasons of ProgramRunner is the output of a program, which has secrets of its
                     // own
                     "(?s)((?:exit code \\d+|\\.timeout\\)|MiB of output|no longer waits for it): ).*",
+                    // an operator's reason is free text, so nothing marks its end
+                    "(?s)(with the reason |; reason: |\\breason=|/begin-downtime/).*",
+                    // a notification in the log repeats the reason in several fields
+                    "(?s)(A notification was [^{]*)\\{.*",
                     "(?s)()-----BEGIN .*",
                     // the login and the query of a URL
                     "(://)\\S*(?=@)",

@@ -32,6 +32,9 @@ class RedactorTest {
                 "--password=PLANTED",
                 "eyJhbGciOi.PLANTED.x",
                 "pbkdf2-sha256$1$salt$PLANTED",
+                "GET /api/begin-downtime/db1/3306/me/PLANTED by admin",
+                "Pause[until=1, reason=a, PLANTED]",
+                "A notification was rejected: {\"text\":\"switchover: PLANTED\",\"reason\":\"PLANTED\"}",
                 "-----BEGIN PRIVATE KEY-----\nPLANTED"
             })
     void when_text_has_the_form_of_a_secret_then_it_is_not_shared(String text) {

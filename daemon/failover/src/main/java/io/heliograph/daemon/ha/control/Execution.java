@@ -114,7 +114,7 @@ final class Execution {
         context.log(
                 Level.INFO,
                 title + " is in the phase " + reparent.phase().name().toLowerCase(Locale.ROOT) + ", from "
-                        + reparent.from() + ": " + reparent.explanation());
+                        + reparent.from() + "; reason: " + reparent.explanation());
     }
 
     Attempt attempt() {

@@ -27,7 +27,7 @@ as() { in_bare_root runuser --login "$1" --command "set -eu; cd heliograph; $2" 
 
 step_user-quickstart() { as reader './deploy/quickstart.sh --check'; }
 
-# The tarball must be usable by every account, whoever has built it and with whichever umask.
+# The tarball must be usable by every account, whichever user and umask the build had.
 step_user-tarball() {
   # shellcheck disable=SC2016 # expanded by the inner shell
   as reader 'umask 077; "$(deploy/find-maven.sh)" -B -q -Dmaven.test.skip package'

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
-import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.daemon.Stores;
@@ -21,8 +20,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +32,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The web page in a real browser, served by three nodes, one of them with a Consul. {@link PageActionsIT} adds database
@@ -374,9 +370,7 @@ class PageIT {
     }
 
     @Test
-    void when_the_node_requires_a_token_then_the_page_shows_nothing_without_it(@TempDir Path directory)
-            throws IOException {
-        Path password = Files.writeString(directory.resolve("password"), "not-checked");
+    void when_the_node_requires_a_token_then_the_page_shows_nothing_without_it() {
         try (TestCredentials files = new TestCredentials()) {
             String reader = files.create("reader", "read").strip();
             String admin = files.create("dba", "admin").strip();
@@ -384,7 +378,6 @@ class PageIT {
                     files.create("europe", "write", "--cluster", "eu-*").strip();
             try (HeliographGroup guarded = HeliographGroup.builder()
                     .nodes("dc1")
-                    .topology(Map.of("mysql", Map.of("user", "helio", "password-file", password.toString())))
                     .withAuthenticationOnly(files)
                     .start()) {
                 HeliographNode node = guarded.awaitLeader();
@@ -394,9 +387,30 @@ class PageIT {
                         .orThrow();
                 showsNothingWithoutToken(node, reader);
                 takesTokenFromLink(node, limited);
-                offersRebuildOnlyToAdmin(node, admin);
+                assertThat(offers(limited, "failover")).isTrue();
+                assertThat(offers(limited, "rebuild")).isFalse();
+                assertThat(offers(admin, "rebuild")).isTrue();
             }
         }
+    }
+
+    /** Whether the page enables this next step for a problem of eu-1. */
+    private static boolean offers(String token, String kind) {
+        String script =
+                """
+                const [token, kind] = arguments;
+                const base = document.querySelector('script[type=module]').src;
+                return Promise.all([
+                  import(new URL('actions.js', base)),
+                  import(new URL('lit-html.js', base)),
+                  fetch('v1/overview', { headers: { Authorization: 'Bearer ' + token } }).then((reply) => reply.json()),
+                ]).then(([{ nextStep }, { render }, overview]) => {
+                  const parent = document.createElement('div');
+                  render(nextStep({ cluster: 'eu-1', remedy: { action: { kind } } }, overview), parent);
+                  return !parent.querySelector('button').disabled;
+                });
+                """;
+        return browser.run(script, token, kind).asBoolean();
     }
 
     private static void signIn(String token) {
@@ -426,37 +440,6 @@ class PageIT {
         page.press("Sign out");
         page.awaitText("h1", "Sign in");
         assertThat(browser.text()).doesNotContain("127.0.0.46");
-    }
-
-    /** Begins with a token that has the role write for eu-*. */
-    private static void offersRebuildOnlyToAdmin(HeliographNode node, String admin) throws IOException {
-        try (FakeDatabase master = new FakeDatabase(1, true);
-                FakeDatabase replica = new FakeDatabase(2, true)) {
-            replica.follow(master);
-            master.write();
-            node.put(
-                            "/v1/clusters/eu-2",
-                            Map.of(
-                                    "master",
-                                    master.address().toString(),
-                                    "servers",
-                                    List.of(
-                                            master.address().toString(),
-                                            replica.address().toString())))
-                    .orThrow();
-            replica.writePrivileged();
-            page.open(node, "#/clusters/eu-2");
-            page.awaitText("#condition", "Rebuild…");
-            String disabled =
-                    "return [...document.querySelectorAll('main button:disabled')].map(each => each.innerText).join()";
-            assertThat(browser.run(disabled).asText()).isEqualTo("Rebuild…,Rebuild…");
-
-            page.press("Sign out");
-            page.awaitText("h1", "Sign in");
-            signIn(admin);
-            page.awaitText("#condition", "Rebuild…");
-            assertThat(browser.run(disabled).asText()).isEmpty();
-        }
     }
 
     private static void takesTokenFromLink(HeliographNode node, String limited) {

@@ -210,7 +210,6 @@ class DebugCommandTest {
                             "PLANTED-zk",
                             "PLANTED-d",
                             "hooks/PLANTED-b?sig=PLANTED-c"));
-            giveReasons(one, two);
             one.moreStatus = Map.of("Last_SQL_Errno", "1062", "Last_SQL_Error", "Duplicate entry 'PLANTED-row'");
             await().atMost(Patience.seconds(30)).untilAsserted(() -> {
                 assertThat(done("cluster show orders -o json")).contains("PLANTED-hook", "1062");
@@ -218,6 +217,7 @@ class DebugCommandTest {
                         .filteredOn(error -> error.contains("echo "))
                         .hasSizeGreaterThanOrEqualTo(3);
             });
+            giveReasons(one, two);
 
             run("debug " + archive() + " --token-file " + writer).expectFailure(1, "admin");
             assertThat(archive()).doesNotExist();

@@ -63,6 +63,9 @@ final class DeliveryWorker {
     /** After a list has timed out again, no such list is retried for this long, because masters would wait for it. */
     private static final Duration LIST_TIMEOUT_PAUSE = Duration.ofSeconds(30);
 
+    /** A failed write of lists that took at least this long has timed out. A quicker one keeps no master waiting. */
+    private static final Duration SLOW_LIST_WRITE = Duration.ofMillis(500);
+
     private static final Logger LOG = LoggerFactory.getLogger(DeliveryWorker.class);
     /** A store that has accepted no write set for this long is not working through its backlog. */
     private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(5);
@@ -307,12 +310,16 @@ final class DeliveryWorker {
             return;
         }
         Write first = batch.get(0);
-        if (first.head.timesPoison > 0 && clock.millis() < listRetryDueMillis) {
-            backlog.park(first.head, LIST_TIMEOUT_PAUSE);
+        long startMillis = clock.millis();
+        if (first.head.timesPoison > 0 && startMillis < listRetryDueMillis) {
+            backlog.park(first.head, Duration.ofMillis(listRetryDueMillis - startMillis));
             return;
         }
         Iterator<StoreResult> results = write(batch).iterator();
         batch.forEach(write -> settleReplicaList(write, results.next()));
+        if (first.head.timesPoison > 1 && clock.millis() - startMillis >= SLOW_LIST_WRITE.toMillis()) {
+            listRetryDueMillis = clock.millis() + LIST_TIMEOUT_PAUSE.toMillis();
+        }
     }
 
     private void settleReplicaList(Write write, StoreResult result) {
@@ -342,7 +349,6 @@ final class DeliveryWorker {
         } else {
             if (head.timesPoison > 1) {
                 head.listProblem = "the store does not respond to its writes";
-                listRetryDueMillis = clock.millis() + LIST_TIMEOUT_PAUSE.toMillis();
             } else if (result instanceof Conflict conflict) {
                 head.listProblem = conflict.detail();
             }
@@ -350,18 +356,20 @@ final class DeliveryWorker {
         }
     }
 
-    /** Describes the first replica list that the store does not take; empty if it takes all, or is down. */
+    /** Describes the first replica list that is refused or has drifted; empty for none, or if the store is down. */
     Optional<ActiveCondition> replicaListWarning() {
         return heads.values().stream()
-                .filter(head -> head.isReplicaList && head.listProblem != null && !health.isDown())
+                .filter(head ->
+                        head.isReplicaList && (head.listProblem != null || head.drift != null) && !health.isDown())
                 .min(Comparator.comparing(head -> head.name))
                 .map(head -> ActiveCondition.of(
                                 Condition.STORE_BEHIND,
-                                "the store '" + store.name() + "' does not accept the replica list " + head.name,
+                                "the store '" + store.name() + "' does not have the current replica list " + head.name,
                                 Remedy.of("Check that the node has write permission for the keys below "
                                         + head.name.substring(0, head.name.lastIndexOf('/') + 1)
                                         + " in that store, and that no other client locks or writes them."))
-                        .withFact(Objects.requireNonNullElse(head.listProblem, ""))
+                        .withFact(Objects.requireNonNullElse(
+                                head.listProblem, Objects.requireNonNullElse(head.drift, "")))
                         .withImpact(Impact.OLD_REPLICA_LIST));
     }
 

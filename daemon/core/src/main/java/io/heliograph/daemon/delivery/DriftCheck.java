@@ -305,7 +305,7 @@ final class DriftCheck {
         try {
             return DriftScan.findInKeys(store.adapter(), lists);
         } catch (StoreException e) {
-            // as for a newer revision, the worker then compares the list with the store, and repairs nothing
+            // marked as newer, so that the worker delivers the list again without forcing a repair
             Drift unknown = new Drift(String.valueOf(e.getMessage()), Optional.empty(), true, false);
             return lists.stream().collect(Collectors.toMap(WriteSet::head, list -> unknown));
         }

@@ -60,7 +60,10 @@ final class HeadState {
     /** Whether it timed out in a batch with others, any of which may be the cause; if so, it is tried alone next. */
     boolean isSuspect;
 
-    /** How many times in a row the {@link PoisonWriteDetector} found this head to be poison. */
+    /**
+     * How many times in a row the {@link PoisonWriteDetector} found this head to be poison. For a replica list,
+     * how many of its writes in a row got no response.
+     */
     int timesPoison;
 
     HeadState(String name) {

@@ -15,6 +15,7 @@ import io.heliograph.kv.StoreResult;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -31,8 +32,11 @@ class ReplicaListDeliveryTest {
     private static final ClusterSettings SETTINGS =
             new ClusterSettings(Monitoring.Kind.MYSQL, List.of(DB1, DB2), FailoverPolicy.NONE, Placement.NONE, 10_000);
 
-    private final OneStore one = new OneStore(
-            KeyLayout.CLASSIC, new DriftSettings(DriftSettings.Policy.REPAIR, Duration.ofMinutes(1), Runnable::run));
+    private OneStore one = storeWith(DriftSettings.Policy.REPAIR);
+
+    private static OneStore storeWith(DriftSettings.Policy policy) {
+        return new OneStore(KeyLayout.CLASSIC, new DriftSettings(policy, Duration.ofMinutes(1), Runnable::run));
+    }
 
     @BeforeEach
     void publishList() {
@@ -89,6 +93,47 @@ class ReplicaListDeliveryTest {
         runFor(61);
         assertThat(one.store.sets()).isEqualTo(one.state.writeSets());
         assertThat(one.worker.replicaListWarning()).isEmpty();
+    }
+
+    @Test
+    void when_the_store_is_away_for_two_seconds_then_the_list_follows_within_five() {
+        failList(new StoreResult.Unavailable("connection refused"));
+        runFor(3);
+        one.store.heal();
+        runFor(5);
+
+        assertThat(one.store.sets()).isEqualTo(one.state.writeSets());
+    }
+
+    @Test
+    void when_the_writes_of_a_list_hang_then_they_occupy_the_worker_only_twice_a_minute() {
+        AtomicInteger attempts = new AtomicInteger();
+        one.store.respondWith((store, set) -> {
+            if (!set.head().equals(LIST)) {
+                return store.write(set);
+            }
+            attempts.incrementAndGet();
+            one.clock.advance(Duration.ofSeconds(5));
+            return new StoreResult.Indeterminate("timeout");
+        });
+        runFor(5);
+        attempts.set(0);
+        runFor(50);
+
+        assertThat(attempts).hasValue(1);
+    }
+
+    @Test
+    void when_drift_is_only_reported_and_a_list_is_changed_then_a_warning_says_so() {
+        one = storeWith(DriftSettings.Policy.ALERT);
+        publishList();
+        runFor(20);
+        one.store.changeManually(LIST, "db7:3306");
+        one.store.report(LIST);
+        runFor(3);
+
+        assertThat(one.worker.replicaListWarning()).map(ActiveCondition::impact).contains(Impact.OLD_REPLICA_LIST);
+        assertStoreIsHealthy();
     }
 
     @Test

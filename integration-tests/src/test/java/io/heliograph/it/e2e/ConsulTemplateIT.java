@@ -233,6 +233,10 @@ class ConsulTemplateIT {
         expectReadsOn(reader, 2, 4);
         assertThat(topology().findValuesAsText("readBlocker"))
                 .anyMatch(blocker -> blocker.startsWith(address(3)) && blocker.endsWith("behind"));
+        assertThat(topology().path("servers"))
+                .filteredOn(server -> server.path("servesReads").asBoolean())
+                .map(server -> server.path("server").asText())
+                .containsExactlyInAnyOrder(address(2), address(4));
 
         long killed = System.nanoTime();
         databases.server(4).stop();

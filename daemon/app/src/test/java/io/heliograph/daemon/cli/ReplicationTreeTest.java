@@ -24,13 +24,14 @@ class ReplicationTreeTest {
                 {'server':'db1:1','source':'db3:1','state':'replicating','position':'0-2-5','lagSeconds':12,'probes':{
                   'dc1':{'state':'reachable','receiving':true,'note':'lag 12 s'}}},
                 {'server':'db2:1','dataCentre':'dc2','state':'writable','position':'0-2-9','semiSync':'waits for 1 ACK'},
-                {'server':'db3:1','source':'db2:1','state':'replicating','position':'0-2-9','lagSeconds':0,'semiSync':'off'}""");
+                {'server':'db3:1','source':'db2:1','state':'replicating','position':'0-2-9','lagSeconds':0,'semiSync':'off',
+                  'servesReads':true}""");
 
         assertThat(tree.table().lines(false))
                 .containsExactly(
                         "SERVER       STATE        LAG   GTID POSITION  NOTES",
                         "db2:1@dc2    writable           0-2-9          master, waits for 1 ACK",
-                        "+- db3:1     replicating  0 s   0-2-9          preferred",
+                        "+- db3:1     replicating  0 s   0-2-9          serves reads, preferred",
                         "   +- db1:1  replicating  12 s  0-2-5          never promoted",
                         "db0:1        unreachable                       refused");
         assertThat(tree.disagreements()).isEmpty();

@@ -43,14 +43,14 @@ final class ReadReplicas {
     /** Clusters that one round reviews. */
     private static final int ROUND_SIZE = 100;
 
-    /** The same while failovers wait. */
+    /** Clusters that one round reviews while failovers wait. */
     private static final int SMALL_ROUND_SIZE = 4;
 
     private static final class Tracked {
         private final Map<HostPort, ReadHistory> histories = new HashMap<>();
 
-        /** Whether a listed replica is not current. The more frequent probes of the master then count, too. */
-        private boolean isUnsettled;
+        /** While set, the more frequent probes of the master can also select the cluster for a review. */
+        private boolean listsReplicaThatIsNotCurrent;
 
         private boolean isCommitting;
 
@@ -99,7 +99,7 @@ final class ReadReplicas {
                             rule(cluster, view).judgeReplication(server),
                             view.isReachable(cluster.master().address()));
         }
-        if (isReplica || tracked(cluster).isUnsettled) {
+        if (isReplica || tracked(cluster).listsReplicaThatIsNotCurrent) {
             judgeOwnProbes(cluster);
         }
     }
@@ -126,12 +126,20 @@ final class ReadReplicas {
             uncertain.add(cluster.alias()); // leave the CPU to the failovers
             return;
         }
-        ClusterView view = ownView(cluster);
-        if (!isPublished(cluster, advanceHistories(cluster, view))) {
+        ClusterView view = withoutUnreachableSources(cluster, ownView(cluster));
+        if (!matchesPublishedList(cluster, advanceHistories(cluster, view))) {
             changing.add(cluster.alias());
         } else if (!view.results().allMatch(ProbeResult::isReachable)) {
             uncertain.add(cluster.alias());
         }
+    }
+
+    /** If only this node cannot reach an intermediate master, that must not count against its replicas. */
+    private static ClusterView withoutUnreachableSources(RegisteredCluster cluster, ClusterView view) {
+        return view.map((server, probe) ->
+                !probe.isReachable() && !server.equals(cluster.master().address()) && view.isHeardByReplica(server)
+                        ? ProbeResult.NOT_PROBED
+                        : probe);
     }
 
     /** Starts a round of reviews if one is due. */
@@ -183,14 +191,14 @@ final class ReadReplicas {
         }
         List<HostPort> replicas = advanceHistories(cluster, Replicas.withoutRecipients(cluster, view));
         // a restored list may be older than that in the stores, and only a live master can confirm it
-        boolean isUnconfirmed = !view.isReachable(cluster.master().address())
+        boolean isRestoredWithoutMaster = !view.isReachable(cluster.master().address())
                 && context.state()
                         .desired()
                         .replicaList(alias)
                         .filter(list ->
                                 list.revision().epoch() < context.state().epoch())
                         .isPresent();
-        if (isUnconfirmed || isPublished(cluster, replicas)) {
+        if (isRestoredWithoutMaster || matchesPublishedList(cluster, replicas)) {
             return;
         }
         tracked.isCommitting = true;
@@ -210,7 +218,7 @@ final class ReadReplicas {
         Tracked tracked = tracked(cluster);
         List<HostPort> listed = listed(cluster);
         List<HostPort> next = new ArrayList<>();
-        tracked.isUnsettled = false;
+        tracked.listsReplicaThatIsNotCurrent = false;
         long maxLagMillis = cluster.monitoring().orElseThrow().maxReplicaLagMillis();
         judge(cluster, view, maxLagMillis).forEach((server, finding) -> {
             ReadHistory history = tracked.historyOf(server);
@@ -218,7 +226,7 @@ final class ReadReplicas {
             if (history.advance(finding, maxLagMillis, isListed, context.moment())) {
                 next.add(server);
             }
-            tracked.isUnsettled |= isListed && finding.state() != ReadTraffic.State.CURRENT;
+            tracked.listsReplicaThatIsNotCurrent |= isListed && finding.state() != ReadTraffic.State.CURRENT;
         });
         return next;
     }
@@ -251,7 +259,7 @@ final class ReadReplicas {
                 .orElse(List.of());
     }
 
-    private boolean isPublished(RegisteredCluster cluster, List<HostPort> replicas) {
+    private boolean matchesPublishedList(RegisteredCluster cluster, List<HostPort> replicas) {
         return context.state()
                 .desired()
                 .replicaList(cluster.alias())

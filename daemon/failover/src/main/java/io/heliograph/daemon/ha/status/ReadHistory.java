@@ -18,7 +18,7 @@ public final class ReadHistory {
     private static final Duration RETURN_AFTER = Duration.ofSeconds(60);
 
     /** This node's last finding while the master worked; null for none. */
-    private ReadTraffic.@Nullable Finding lastWithMaster;
+    private ReadTraffic.@Nullable Finding lastFindingWithLiveMaster;
 
     /** When the probes began to show that it is lagging or disconnected; null while it is neither. */
     private @Nullable Moment behindSince;
@@ -33,19 +33,21 @@ public final class ReadHistory {
     public void observe(ReadTraffic.Finding finding, boolean isMasterReachable) {
         boolean isFaultDuringOutage = finding.state() == State.FAULTY && !isMasterReachable;
         if (!finding.awaitsMaster() && finding.state() != State.UNKNOWN && !isFaultDuringOutage) {
-            lastWithMaster = finding;
+            lastFindingWithLiveMaster = finding;
         }
     }
 
     /**
      * The result of the health check, which leaves the hysteresis to the load balancer.
      *
-     * @param isListed whether the published list has it. That stands in for the memory of a restarted node
+     * @param isListed whether the published list has the replica. It decides if this node has never probed the
+     *     replica while the master worked
      */
     public boolean passesCheck(ReadTraffic.Finding finding, long maxLagMillis, boolean isListed) {
-        boolean hasQualified = lastWithMaster == null
+        boolean hasQualified = lastFindingWithLiveMaster == null
                 ? isListed
-                : lastWithMaster.state() == State.CURRENT && lastWithMaster.lagMillis() <= maxLagMillis;
+                : lastFindingWithLiveMaster.state() == State.CURRENT
+                        && lastFindingWithLiveMaster.lagMillis() <= maxLagMillis;
         return finding.state() == State.CURRENT || (finding.awaitsMaster() && hasQualified);
     }
 

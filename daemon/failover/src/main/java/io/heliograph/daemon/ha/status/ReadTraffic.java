@@ -124,8 +124,16 @@ public record ReadTraffic(RegisteredCluster cluster, ClusterView view, long mill
             Finding own = judgeLink(probe, hasDiverged.test(link), maxLagMillis);
             if (own.state() != State.CURRENT) {
                 boolean isItself = link.equals(server);
+                // for example, an old master that another tool has demoted; its replicas fall behind the new master
+                boolean hasBrokenSource =
+                        switch (own.state()) {
+                            case FAULTY -> !isItself;
+                            case DISCONNECTED -> !isItself && probe.source() == null;
+                            case LAGGING -> !view.rootOf(server, master()).equals(master());
+                            default -> false;
+                        };
                 return new Finding(
-                        isItself || own.state() != State.FAULTY ? own.state() : disconnected(view.get(server)),
+                        hasBrokenSource ? stateWithoutReplication(view.get(server)) : own.state(),
                         ConditionText.unfitForReads(isItself, link, own.problem()),
                         0,
                         probe.ageMillis());
@@ -137,7 +145,10 @@ public record ReadTraffic(RegisteredCluster cluster, ClusterView view, long mill
             }
         }
         return new Finding(
-                disconnected(view.get(server)), ConditionText.notBelowMaster(server, master()), 0, ageMillis);
+                stateWithoutReplication(view.get(server)),
+                ConditionText.notBelowMaster(server, master()),
+                0,
+                ageMillis);
     }
 
     /** Judges one server without its sources. The problem is a clause, which lacks the server's name. */
@@ -156,9 +167,9 @@ public record ReadTraffic(RegisteredCluster cluster, ClusterView view, long mill
         } else if (probe.source() == null
                 || !probe.receiving()
                 || !probe.server().isReplicating()) {
-            return Finding.of(disconnected(probe), ServerClauses.NOT_REPLICATING);
+            return Finding.of(stateWithoutReplication(probe), ServerClauses.NOT_REPLICATING);
         } else if (lag < 0) {
-            return Finding.of(disconnected(probe), ServerClauses.LAG_UNKNOWN);
+            return Finding.of(stateWithoutReplication(probe), ServerClauses.LAG_UNKNOWN);
         } else if (lag * 1000L > maxLagMillis) {
             return Finding.of(State.LAGGING, ServerClauses.behind(lag));
         }
@@ -166,7 +177,7 @@ public record ReadTraffic(RegisteredCluster cluster, ClusterView view, long mill
     }
 
     /** The state of a replica that does not get the master's transactions, as this probe has shown. */
-    private State disconnected(ProbeResult probe) {
+    private State stateWithoutReplication(ProbeResult probe) {
         ProbeResult master = view.get(master());
         // the master of a standby cluster is read-only, and replicates
         boolean isProbedAsWorking = master.writable() || master.receiving();

@@ -240,6 +240,30 @@ class ReadReplicasScenarioTest extends Scenario {
     }
 
     @Test
+    void when_only_the_leader_cannot_reach_an_intermediate_master_then_its_replica_returns_from_maintenance() {
+        startPublishing(Setup.asynchronous(MYSQL, 4).manual().below(4, 2));
+        sim.operator.pause(last, 20_000);
+        sim.expect("it leaves", 1_000, () -> !isListed(last));
+        sim.network.cut(Network.host(sim.leader()), Network.host(db2));
+
+        sim.expect("it returns", 30_000, () -> isListed(last) && isListed(db2));
+    }
+
+    @Test
+    void when_a_replica_stays_below_a_demoted_master_then_it_has_a_minute_to_follow() {
+        startPublishing(Setup.asynchronous(MYSQL, 3).manual());
+        sim.operator.pause(null, HOUR);
+        db1.beginReadOnly();
+        sim.run(1_000);
+        sim.operator.promoteByHand(db2, false);
+        heliograph("publish orders db2:3306 --force");
+        sim.expect("the publication", 5_000, () -> sim.master() == db2);
+
+        sim.expectAlways("it has time to follow", 55_000, () -> isListed(last) && passesAllChecks(last));
+        sim.expect("it leaves", 12_000, () -> listed().isEmpty() && !passesCheck(sim.leader(), last));
+    }
+
+    @Test
     void when_a_replica_stalls_while_the_master_is_dead_then_it_returns_after_a_minute() {
         startPublishing(Setup.semiSync(MYSQL, 3).manual());
         db1.kill();

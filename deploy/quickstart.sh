@@ -65,7 +65,10 @@ fail_if_crashed() {
   local file name
   for file in "$@"; do
     name="${file%/pid}" && name="${name##*/}"
-    [ ! -e "$file" ] || demo is-running "$name" || fail_with_log "$name" "has ended unexpectedly"
+    if [ -e "$file" ] && ! demo is-running "$name"; then
+      sleep 1 # "demo kill" removes the file only after the process has ended
+      [ ! -e "$file" ] || demo is-running "$name" || fail_with_log "$name" "has ended unexpectedly"
+    fi
   done
 }
 

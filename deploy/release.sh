@@ -198,7 +198,8 @@ build_image() {
   for command in sh cat readlink dirname sed id mkdir rm mv ls tail head; do
     [ -e "$files/bin/$command" ] || ln -s busybox "$files/bin/$command"
   done
-  echo 'heliograph:x:10008:10008::/var/lib/heliograph:/bin/sh' >"$files/etc/passwd"
+  # the commands recognize root by its name
+  printf '%s\n' root:x:0:0::/:/bin/sh heliograph:x:10008:10008::/var/lib/heliograph:/bin/sh >"$files/etc/passwd"
   echo 'heliograph:x:10008:' >"$files/etc/group"
   # Java compares the times of its files with those in the class archive
   find "$files" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +

@@ -231,7 +231,7 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
     private ActiveCondition ofBrokenReplica(ActiveCondition found, HostPort server) {
         if (!view.isReachable(server)) {
             return found.withRemedy(Advice.start(server));
-        } else if (!at(master()).writable()) {
+        } else if (!at(master()).writable() || hasChangedIdentity(master())) {
             return found.withRemedy(Advice.MASTER_FIRST); // restarting its replication can discard its relay log
         } else if (!isMySql()) {
             return found.withRemedy(Advice.readServerLog(server));

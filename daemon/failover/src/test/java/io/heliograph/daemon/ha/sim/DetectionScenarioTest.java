@@ -2,7 +2,9 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.sim.SimServer.Backup;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -684,6 +686,24 @@ class DetectionScenarioTest extends OtherToolsScenario {
         tools.restore(db(1), synced);
         await(5);
         assertThat(sim.status().condition()).isEqualTo(Condition.DATA_CHANGED);
+    }
+
+    @Tag("quick")
+    @ParameterizedTest
+    @ValueSource(strings = {MYSQL, MARIADB})
+    void when_a_master_returns_from_a_backup_then_no_advice_attaches_or_erases_its_replica(String version) {
+        start(cluster(version, 2));
+        Backup backup = db(1).backUp();
+        await(20);
+        db(2).stopReplication();
+        tools.restore(db(1), reinstalled(backup));
+        await(20);
+
+        assertThat(sim.status().condition()).isEqualTo(Condition.DATA_CHANGED);
+        assertThat(sim.status().conditions())
+                .filteredOn(each -> db(2).address().equals(each.server()))
+                .extracting(ActiveCondition::remedy)
+                .containsExactly(Advice.MASTER_FIRST);
     }
 
     @ParameterizedTest

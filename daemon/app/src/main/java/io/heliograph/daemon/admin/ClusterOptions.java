@@ -178,7 +178,7 @@ public record ClusterOptions(
             return given.orElse(current > 0 ? current : DEFAULT_REPLICA_LAG_MILLIS);
         }
         if (given.isPresent() && publishReplicas == null) {
-            throw new InvalidField("maxReplicaLag", "applies only to a published list; turn publish-replicas on");
+            throw new InvalidField("maxReplicaLag", "applies only to a published list; add --publish-replicas");
         }
         return 0;
     }

@@ -75,7 +75,9 @@ public record ReadTraffic(RegisteredCluster cluster, ClusterView view, long mill
     public Map<HostPort, Finding> judge(Set<HostPort> draining, long maxLagMillis) {
         Candidates candidates =
                 Candidates.forSwitchover(cluster, Divergence.withErrantTransactions(cluster, view), millis);
-        Predicate<HostPort> hasDiverged = server -> candidates.has(server, Blocker.Kind.ERRANT_TRANSACTIONS);
+        // without a recorded verdict, a MariaDB replica is only suspected once the master has committed again
+        Predicate<HostPort> hasDiverged = server -> candidates.has(server, Blocker.Kind.ERRANT_TRANSACTIONS)
+                || candidates.has(server, Blocker.Kind.SUSPECTED_ERRANT_TRANSACTIONS);
         Map<HostPort, Finding> findings = new LinkedHashMap<>();
         for (HostPort server : cluster.servers()) {
             String exclusion = exclusion(server, draining);

@@ -102,6 +102,17 @@ class ReadReplicasScenarioTest extends Scenario {
         sim.expect("it leaves", 7_000, () -> !isListed(last));
     }
 
+    /** Without a recorded verdict, MariaDB's errant transaction is only suspected once the master has passed it. */
+    @Test
+    void when_a_replica_of_a_busy_manual_cluster_diverges_then_it_stays_off_the_list() {
+        startPublishing(Setup.semiSync(MARIADB, 4).manual());
+        last.flushPrivileges();
+
+        sim.expect("it leaves", 7_000, () -> !isListed(last));
+        sim.expectAlways("it stays out", 90_000, () -> !isListed(last));
+        assertThat(sim.nodes).noneMatch(node -> passesCheck(node, last));
+    }
+
     @Test
     void when_only_the_leader_cannot_reach_a_replica_then_the_other_nodes_decide() {
         startPublishing(Setup.semiSync(MYSQL, 4).manual());

@@ -251,6 +251,8 @@ public final class RoleMemory {
         } else if (operation instanceof Operation.DisableEvents) {
             runningEvents.remove(server); // after a failure, the next read finds them again
         } else if (operation instanceof Operation.Fence) {
+            // MySQL's earlier positions lack the commits that have hung, so a stalled replica would seem to keep up
+            work.positions.clear();
             if (work.awaitingFirstFence.remove(server) && value != null) {
                 work.withoutAckAtFence.put(server, (Long) value);
             }

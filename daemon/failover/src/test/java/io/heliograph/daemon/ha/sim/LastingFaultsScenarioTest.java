@@ -155,6 +155,20 @@ class LastingFaultsScenarioTest extends Scenario {
     }
 
     @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_only_distant_replica_of_a_strict_cluster_stalls_then_the_neighbour_keeps_its_acks(String version) {
+        start(Setup.semiSync(version, 3)
+                .dataCentre(2, 0)
+                .acksFromOtherDataCentre()
+                .strict());
+        last.setDiskFull(true);
+        sim.expect("the neighbour sends ACKs", 8_000, db2::isAcknowledging);
+
+        sim.expectAlways("it keeps sending them", 30_000, db2::isAcknowledging);
+        assertThat(liveness.isServed()).isTrue();
+    }
+
+    @ParameterizedTest
     @CsvSource({"3, false", "4, true"})
     void when_two_of_the_servers_share_a_data_centre_then_the_setup_requires_a_choice(int servers, boolean isRequired) {
         Setup setup = Setup.semiSync(MARIADB, servers).manual();

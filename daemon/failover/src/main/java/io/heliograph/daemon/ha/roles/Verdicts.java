@@ -14,6 +14,7 @@ import io.heliograph.daemon.ha.topology.Durability;
 import io.heliograph.daemon.ha.topology.Prerequisites;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.Tenure;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,6 +50,7 @@ public final class Verdicts {
         if (!mayRecord()) {
             return next;
         }
+        boolean hasMasterReusedId = false;
         for (HostPort server : view.reachable()) {
             Verdict verdict = divergence.verdictOf(server);
             if (isNewDivergence(server, verdict)) {
@@ -58,12 +60,13 @@ public final class Verdicts {
                 next = divergence.withSuspectOnUnreachable(
                         next.with(server, its -> its.with(verdict)),
                         divergence.differenceOf(server).errant());
+                hasMasterReusedId |= isPredecessorWithSameId(server);
             } else if (verdict instanceof Verdict.Consistent && next.of(server).isUnchecked()) {
                 next = withId(next, server, divergence).with(server, its -> its.with(verdict));
             }
             next = divergence.hasRecordedId(server) ? next : withId(next, server, divergence);
         }
-        return withResumedMaster(next, master, millis);
+        return withResumedMaster(hasMasterReusedId ? withDuplicateIdOnReplicas(next) : next, master, millis);
     }
 
     /** Whether a difference has shown that the log does not have yet, so that another round must confirm it. */
@@ -84,6 +87,25 @@ public final class Verdicts {
                 && (!recorded.isDiverged()
                         || verdict.hasUnknownData() != recorded.verdict().hasUnknownData())
                 && !mayBeBelowUnpublishedMaster(server);
+    }
+
+    /** Whether this is the old master, and its successor was published with its id before the log could record that. */
+    private boolean isPredecessorWithSameId(HostPort server) {
+        Tenure.FormerMaster former = cluster.formerMaster();
+        ServerState recorded = cluster.roles().of(server);
+        return former != null
+                && former.address().equals(server)
+                && recorded.isUnchecked()
+                && recorded.identity().id().equals(divergence.idOf(master));
+    }
+
+    /** As in {@link RoleState#withMaster}: both masters have issued the same GTIDs. */
+    private RoleState withDuplicateIdOnReplicas(RoleState state) {
+        RoleState next = state;
+        for (HostPort server : view.servers().keySet()) {
+            next = server.equals(master) ? next : next.with(server, ServerState::withDuplicateId);
+        }
+        return next;
     }
 
     /** An operator may have promoted the top of this server's chain, and be about to publish it. */

@@ -11,6 +11,7 @@ import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Warning;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.Tenure;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -76,7 +77,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A {@code STOP REPLICA} that overlaps with the leader's restart of the receiver may be undone. So may a
  *       {@code START REPLICA} that overlaps with a repointing; that replica must have a condition.
  *   <li>A server with the master's data may be recorded as diverged if it shares its id with another server, or had the
- *       master's id when the leader last read it. So may a server with suspect GTIDs.
+ *       master's id when the leader last read it. So may a server with suspect GTIDs, or one that has skipped its
+ *       source's transactions because of a duplicate id. So may all replicas of a master with its predecessor's id.
  * </ol>
  */
 final class Safety {
@@ -683,7 +685,13 @@ final class Safety {
      * GTIDs prove nothing about a server that shares its id, or had the master's id when the leader last read it.
      */
     private void checkNewVerdicts(RoleState proposed) {
+        Tenure.FormerMaster former = sim.cluster().formerMaster();
+        ServerState ofFormer =
+                former == null ? ServerState.INITIAL : sim.cluster().roles().of(former.address());
+        boolean hasIdOfPredecessor = ofFormer.isUnchecked()
+                && ofFormer.identity().id().equals(sim.master().id());
         for (SimServer each : sim.servers.all()) {
+            SimServer source = each.source();
             ServerState earlier = sim.cluster().roles().of(each.address());
             boolean isNew = proposed.version() == sim.cluster().roles().version()
                     && !earlier.isDiverged()
@@ -694,7 +702,9 @@ final class Safety {
                             || each.differsFrom(sim.master())
                             || each.hasFlushedPrivileges
                             || each.lacksOwnTransactionsOf(sim.master())
+                            || (source != null && each.lacksOwnTransactionsOf(source))
                             || earlier.identity().id().equals(sim.master().id())
+                            || hasIdOfPredecessor
                             || each.hasTwin(),
                     "S6: " + each + " is recorded as diverged, but has the data of " + sim.master());
         }

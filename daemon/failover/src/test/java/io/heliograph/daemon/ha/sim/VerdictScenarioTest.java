@@ -288,6 +288,32 @@ class VerdictScenarioTest extends Scenario {
     }
 
     @Test
+    void when_the_operator_publishes_a_replica_that_has_just_got_the_id_of_the_master_then_all_others_are_diverged() {
+        start(Setup.asynchronous(MARIADB, 3));
+        sim.operator.pause(null, HOUR);
+        db1.kill();
+        db2.restartWithIdOf(db1);
+        sim.operator.promoteByHand(db2, true);
+        heliograph("publish orders db2:3306");
+        sim.run(3_000);
+        db1.restart(true);
+
+        expectDiverged(db1);
+
+        assertThat(stateOf(last).verdict().hasUnknownData()).isTrue();
+    }
+
+    @Test
+    void when_an_old_master_returns_with_the_id_of_its_successor_then_only_the_old_master_is_diverged() {
+        startWithDb2AsMaster(Setup.semiSync(MYSQL, 3));
+        db1.restartWithIdOf(db2);
+
+        expectDiverged(db1);
+
+        sim.expectAlways("the replica is trusted", 20_000, () -> !stateOf(last).isDiverged());
+    }
+
+    @Test
     void when_a_restored_group_promotes_a_replica_with_the_id_of_the_master_then_the_old_master_is_diverged() {
         start(Setup.asynchronous(MARIADB, 2));
         sim.operator.restore(sim.log.backup());

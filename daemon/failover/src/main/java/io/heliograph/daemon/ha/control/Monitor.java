@@ -149,7 +149,7 @@ final class Monitor {
         private final Streak examination = new Streak();
 
         /** When an {@link #examination} last ended without a failover; null for never. */
-        private @Nullable Moment examinedAt;
+        private @Nullable Moment passedOverAt;
 
         private Streak masterDead = new Streak();
         /** The start of the last {@link #masterDead}; outlasts the withdrawal of the master. */
@@ -240,9 +240,9 @@ final class Monitor {
         void noteExamination(Sample<?> round) {
             examination.observe(round, isSuspect());
             if (!examination.holds()) {
-                examinedAt = null;
+                passedOverAt = null;
             } else if (examination.heldFor(EXAMINATION_TIME)) {
-                examinedAt = context.moment();
+                passedOverAt = context.moment();
                 examination.observe(round, false);
             }
         }
@@ -262,7 +262,7 @@ final class Monitor {
             if (context.isWithin(CHANGED_INTERVAL, comparedAt)) {
                 return Priority.ROUTINE;
             }
-            return isNext ? Priority.DUE : mayFailOver || isOutdated ? Priority.MASTER_CHECK : Priority.ROUTINE;
+            return isNext ? Priority.DUE : mayFailOver || isOutdated ? Priority.MASTER_PROBE : Priority.ROUTINE;
         }
 
         /** Discards what earlier rounds have counted. */
@@ -316,7 +316,7 @@ final class Monitor {
         }
         if (!cluster.revision().equals(progress.cluster.revision())) {
             progress.revisedAt = context.moment();
-            progress.examinedAt = null;
+            progress.passedOverAt = null;
             progress.incompleteSince = context.moment();
             progress.isOutdated = false;
             progress.restart();
@@ -345,7 +345,7 @@ final class Monitor {
                 progress.changedAt = context.moment();
             }
             progress.lostAt = null;
-            progress.examinedAt = null;
+            progress.passedOverAt = null;
             progress.restart();
         }
     }
@@ -381,14 +381,14 @@ final class Monitor {
         isRoundRunning = true;
         long unexamined = suspects.stream()
                 .filter(each -> context.wasDelayedWithin(EXAMINATION_TIME) || probes.isOverloaded())
-                .filter(each -> each.examinedAt == null && !urgent.contains(each.cluster.alias()))
+                .filter(each -> each.passedOverAt == null && !urgent.contains(each.cluster.alias()))
                 .count();
         Query.OwnReport query = new Query.OwnReport(
                 new LinkedHashSet<>(requested.keySet()),
                 urgent,
                 context.failovers().size() + (int) unexamined);
         if (context.isLeader()) {
-            context.setBacklog(query.waitingFailovers());
+            context.setWaitingOnLeader(query.waitingFailovers());
         }
         Duration timeout = context.hasCome(longTimeoutUntil) ? REPORT_TIMEOUT : MAX_REPORT_TIMEOUT;
         context.call(new Call.AskPeers(query, timeout), round -> onReports(requested, round));
@@ -402,7 +402,7 @@ final class Monitor {
                 : clusters.values().stream()
                         .filter(Progress::isSuspect)
                         .sorted(Comparator.comparing(
-                                        (Progress each) -> each.examinedAt,
+                                        (Progress each) -> each.passedOverAt,
                                         Comparator.nullsFirst(Comparator.naturalOrder()))
                                 .thenComparing(each -> !each.cluster.isDemoting()))
                         .toList();

@@ -33,7 +33,7 @@ final class Overload {
         this.context = context;
     }
 
-    boolean holds() {
+    boolean isOverloaded() {
         return failedChecks >= FAILED_CHECKS;
     }
 
@@ -46,7 +46,7 @@ final class Overload {
             return;
         }
         checkAt = context.moment().plus(CHECK_INTERVAL);
-        boolean before = holds();
+        boolean before = isOverloaded();
         int waiting = context.isLeader() ? context.waitingFailovers() : 0;
         if (waiting > 0 || isAnyProbeLate.getAsBoolean()) {
             failedChecks++;
@@ -54,13 +54,14 @@ final class Overload {
         } else if (context.hasCome(recoveredAt)) {
             failedChecks = 0;
         }
-        if (holds() != before || (holds() && waiting != shownFailovers)) {
+        if (isOverloaded() != before || (isOverloaded() && waiting != shownFailovers)) {
             shownFailovers = waiting;
-            context.emit(new Effect.ShowOverload(holds(), waiting));
+            context.emit(new Effect.ShowOverload(isOverloaded(), waiting));
         }
-        if (holds() != before) {
+        if (isOverloaded() != before) {
             context.log(
-                    Level.WARN, holds() ? "Probes are late: " + ConditionText.PROBES_LATE : "Probes are on time again");
+                    Level.WARN,
+                    isOverloaded() ? "Probes are late: " + ConditionText.PROBES_LATE : "Probes are on time again");
         }
     }
 }

@@ -10,9 +10,9 @@ enum Priority {
     DUE(64),
 
     /** Finds the next outage. */
-    MASTER_CHECK(8),
+    MASTER_PROBE(8),
 
-    REPLICA_CHECK(16),
+    REPLICA_PROBE(16),
 
     /** Work on the servers of a cluster that accepts writes, such as restoring its protection. */
     RECONCILING(16),

@@ -499,7 +499,7 @@ final class ProbeScheduler implements ClusterController.Probes {
     }
 
     boolean isOverloaded() {
-        return overload.holds();
+        return overload.isOverloaded();
     }
 
     @Override
@@ -575,7 +575,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         // another tool can promote any replica
         boolean mayBePromoted =
                 cluster.awaitsPromotion() && !cluster.registered.policy().isAutomatic();
-        return mayBeWritable || mayBePromoted || target.last == null ? Priority.MASTER_CHECK : Priority.REPLICA_CHECK;
+        return mayBeWritable || mayBePromoted || target.last == null ? Priority.MASTER_PROBE : Priority.REPLICA_PROBE;
     }
 
     /**
@@ -861,7 +861,7 @@ final class ProbeScheduler implements ClusterController.Probes {
                 settings.hooks(),
                 settings.node(),
                 settings.dataCentre(),
-                overload.holds());
+                overload.isOverloaded());
     }
 
     private boolean isDifferent(String alias, Cluster cluster) {

@@ -33,7 +33,7 @@ final class WorkQueue {
     private static final int ROUTINE_DIVISOR_DURING_FAILOVERS = 32;
 
     /** Above zero, so that a node which is otherwise idle keeps probing. */
-    private static final int CHECK_LOAD_WHILE_DELAYED = 3;
+    private static final int PROBE_LOAD_WHILE_DELAYED = 3;
 
     /** The load of a barrier or a commit, which is that of the reads that follow it. */
     static final int ROUND_LOAD = 6;
@@ -156,7 +156,7 @@ final class WorkQueue {
     private boolean fitsBesideFailovers(Priority priority, boolean isDelayed) {
         return switch (priority) {
             case RUNNING, DUE -> true;
-            case MASTER_CHECK, REPLICA_CHECK -> load < (isDelayed ? CHECK_LOAD_WHILE_DELAYED : capacity / 4);
+            case MASTER_PROBE, REPLICA_PROBE -> load < (isDelayed ? PROBE_LOAD_WHILE_DELAYED : capacity / 4);
             case RECONCILING, ROUTINE -> false;
         };
     }

@@ -61,12 +61,12 @@ class WorkQueueTest {
     @Test
     void when_a_waiting_task_becomes_urgent_then_it_runs_once_with_its_new_priority() {
         submit("round", Priority.ROUTINE);
-        submit("probe", Priority.MASTER_CHECK);
+        submit("probe", Priority.MASTER_PROBE);
         submit("round", Priority.RUNNING);
 
         run(false);
 
-        assertThat(started).containsExactly(Priority.RUNNING, Priority.MASTER_CHECK);
+        assertThat(started).containsExactly(Priority.RUNNING, Priority.MASTER_PROBE);
     }
 
     @Test
@@ -93,7 +93,7 @@ class WorkQueueTest {
     @Test
     void when_silent_servers_fill_the_capacity_then_other_work_starts_before_they_time_out() {
         IntStream.range(0, 100).forEach(i -> queue.onProbeLatency(Duration.ofMillis(70)));
-        submitMany(WorkQueue.MAX_CAPACITY + 1, Priority.MASTER_CHECK);
+        submitMany(WorkQueue.MAX_CAPACITY + 1, Priority.MASTER_PROBE);
         run(false);
         assertThat(started).hasSize(WorkQueue.MAX_CAPACITY);
 
@@ -106,7 +106,7 @@ class WorkQueueTest {
     @ParameterizedTest
     @CsvSource({"70, 32", "800, 16"})
     void when_some_probes_are_slow_then_only_the_fastest_decides_the_capacity(long fastestMillis, int rounds) {
-        submitMany(WorkQueue.MAX_CAPACITY, Priority.MASTER_CHECK);
+        submitMany(WorkQueue.MAX_CAPACITY, Priority.MASTER_PROBE);
         run(false);
         queue.onProbeLatency(Duration.ofMillis(fastestMillis));
         queue.onProbeLatency(Duration.ofMillis(1_900));
@@ -128,12 +128,12 @@ class WorkQueueTest {
 
     @Test
     void when_failovers_wait_for_a_delayed_node_then_checks_get_only_their_share_until_it_has_caught_up() {
-        submitMany(40, Priority.MASTER_CHECK);
+        submitMany(40, Priority.MASTER_PROBE);
         submitMany(16, Priority.DUE);
 
         isDelayed = true;
         run(true);
-        assertThat(Collections.frequency(started, Priority.MASTER_CHECK)).isEqualTo(2);
+        assertThat(Collections.frequency(started, Priority.MASTER_PROBE)).isEqualTo(2);
 
         isDelayed = false;
         run(true);
@@ -142,7 +142,7 @@ class WorkQueueTest {
 
     @Test
     void when_a_delayed_node_has_no_urgent_work_then_its_checks_go_on() {
-        submitMany(40, Priority.REPLICA_CHECK);
+        submitMany(40, Priority.REPLICA_PROBE);
         isDelayed = true;
 
         complete(40, true);

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A transition begins when the Raft log announces a change. For all servers, that is the publication of a reparent's
  * master. For one replica, it is the restart of its receiver. The transition ends when the log shows that the change is
  * complete, every node has probed the server since, and its receiver has connected. It ends earlier if the server
- * fails, and always after {@link #MAX_DURATION}.
+ * fails, or after {@link #MAX_DURATION}. But it does not expire while overloaded nodes have no probe from after its
+ * completion.
  *
  * <p>The log cannot announce a crash of the master. So a replica that has lost its connection is in transition, too,
  * until a later probe shows whether the master is still alive.
@@ -85,8 +86,7 @@ public final class Transitions {
      */
     private Set<HostPort> servers(
             HostPort master, Sample<ClusterView> round, List<Map<HostPort, ProbeResult>> reports) {
-        changes.values()
-                .removeIf(change -> round.received().isAfter(change.announced().plus(MAX_DURATION)));
+        changes.entrySet().removeIf(each -> hasExpired(each.getKey(), each.getValue(), round));
         Set<HostPort> changing = new HashSet<>();
         changes.forEach((server, change) -> {
             ProbeResult probe = round.value().get(server);
@@ -111,6 +111,13 @@ public final class Transitions {
         return changing;
     }
 
+    private static boolean hasExpired(HostPort server, Change change, Sample<ClusterView> round) {
+        Moment completed = change.completed();
+        return round.received().isAfter(change.announced().plus(MAX_DURATION))
+                && (completed == null
+                        || !isOlder(round.value().get(server), round.sent().since(completed)));
+    }
+
     /** Whether the master has responded to a probe that began after the other result last changed. */
     private static boolean hasRespondedSince(ProbeResult master, ProbeResult changed) {
         return master.isReachable() && master.ageMillis() + MAX_PROBE_DELAY.toMillis() <= changed.sinceMillis();
@@ -122,7 +129,11 @@ public final class Transitions {
     }
 
     private static boolean hasOlderProbe(List<Map<HostPort, ProbeResult>> reports, HostPort server, Duration age) {
-        return probesOf(server, reports).anyMatch(probe -> probe.isReachable() && probe.ageMillis() > age.toMillis());
+        return probesOf(server, reports).anyMatch(probe -> isOlder(probe, age));
+    }
+
+    private static boolean isOlder(ProbeResult probe, Duration age) {
+        return probe.isReachable() && probe.ageMillis() > age.toMillis();
     }
 
     private static Stream<ProbeResult> probesOf(HostPort server, List<Map<HostPort, ProbeResult>> reports) {

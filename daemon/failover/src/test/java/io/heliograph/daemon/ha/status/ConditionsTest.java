@@ -35,6 +35,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** How a condition, the readiness and a running reparent make a list of conditions. */
@@ -253,6 +254,27 @@ class ConditionsTest {
                 transitions.addTo(Diagnosis.of(idle, Condition.NONE), new Sample<>(view, now, now), List.of(report));
 
         assertThat(diagnosis.inTransition()).containsExactly(DB2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"9000, OPERATION_RUNNING", "1000, MASTER_READ_ONLY"})
+    void when_a_late_node_sees_a_read_only_master_then_only_a_probe_from_after_the_promotion_blames_it(
+            long ageMillis, Condition expected) {
+        Reparent failover = Reparent.of(Reparent.Kind.AUTOMATIC_FAILOVER, DB2, DB1, Reparent.Baseline.NONE, "");
+        RegisteredCluster promoting = cluster(DB1, AUTOMATIC, failover.in(Reparent.Phase.PROMOTING));
+        RegisteredCluster done = cluster(DB1, AUTOMATIC, failover.in(Reparent.Phase.DONE));
+        Transitions transitions = new Transitions();
+        transitions.update(cluster(DB2, AUTOMATIC, failover), promoting, new Moment(0));
+        transitions.update(promoting, done, new Moment(0).plus(Duration.ofSeconds(3)));
+        Moment now = new Moment(0).plus(Duration.ofSeconds(11));
+        Map<HostPort, ProbeResult> report =
+                Map.of(DB1, ProbeResult.reachable(false, null, false).withAge(ageMillis));
+        ClusterView view = ClusterView.of(ClusterView.Basis.MAJORITY, done.servers(), report);
+
+        Diagnosis diagnosis = transitions.addTo(
+                Diagnosis.of(done, Condition.MASTER_READ_ONLY), new Sample<>(view, now, now), List.of(report));
+
+        assertThat(status(done, diagnosis, READY, 0).condition()).isEqualTo(expected);
     }
 
     @Test

@@ -172,7 +172,7 @@ final class Promotion {
                     ? SemiSync.NONE
                     : cluster.semiSync();
         }
-        if (cluster.roles().master().mustEnableSemiSync() && round.lacksReplicasForAcks()) {
+        if (cluster.roles().master().mustEnableSemiSync() && round.lacksReplicasForAcks(cluster.roles())) {
             return SemiSync.NONE; // the reconciler turns it on when a replica is back
         }
         // a missing plugin must not keep an asynchronous cluster without a master

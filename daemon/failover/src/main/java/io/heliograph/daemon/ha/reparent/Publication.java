@@ -81,8 +81,9 @@ final class Publication {
         boolean hasLostSemiSync = inherited.requiredAcks() > 0
                 && round.at(master).writable()
                 && !round.at(master).server().isSemiSyncMaster();
+        boolean lacksReplicas = round.lacksReplicasForAcks(next);
         next = next.withMasterState(its -> its.withEventsToEnable(true)
-                .withSemiSyncToEnable((mayBlockCommits || hasLostSemiSync || round.lacksReplicasForAcks())
+                .withSemiSyncToEnable((mayBlockCommits || hasLostSemiSync || lacksReplicas)
                         && !cluster.policy().isLossless()));
         next = Durability.withMasterProcess(
                 cluster, next, master, round.at(master).server());

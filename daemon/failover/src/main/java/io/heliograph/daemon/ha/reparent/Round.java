@@ -152,12 +152,18 @@ public record Round(
         return view().get(server);
     }
 
-    /** Whether a failover has too few servers left for the semi-sync that its new master inherits. */
-    boolean lacksReplicasForAcks() {
+    /**
+     * Whether a failover has too few usable servers left for the semi-sync that its new master inherits.
+     *
+     * @param published the roles with the new master
+     */
+    boolean lacksReplicasForAcks(RoleState published) {
         int requiredAcks = reparent().baseline().semiSync().requiredAcks();
         return reparent().isFailover()
                 && servers().stream()
                                 .filter(server -> isReachable(server) || probes.isReachable(server))
+                                .filter(server ->
+                                        !published.of(server).isDiverged() && !published.isOutOfService(server))
                                 .count()
                         <= requiredAcks;
     }

@@ -175,6 +175,21 @@ class SettingsScenarioTest extends Scenario {
                 () -> db2.waitsForAcks() && sim.cluster().policy().isAutomatic());
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_failover_leaves_its_only_replica_diverged_then_the_new_master_waits_for_no_ack(String version) {
+        start(Setup.asynchronous(version, 3).ackTimeout(10_000).delayed(3));
+        last.setApplierBlocked(true);
+        db2.setReceiveLag(500);
+        sim.run(1_500);
+        db1.kill();
+
+        sim.expect("db2 is published", FAILOVER_MILLIS, () -> sim.master() == db2);
+        assertThat(stateOf(last).isDiverged()).isTrue();
+        expectMaster(db2, 1_000);
+        assertThat(db2.waitsForAcks()).isFalse();
+    }
+
     @Test
     void when_the_timeout_is_long_and_no_replica_is_left_then_semi_sync_is_turned_off() {
         start(Setup.asynchronous(MYSQL, 2).ackTimeout(HOUR));

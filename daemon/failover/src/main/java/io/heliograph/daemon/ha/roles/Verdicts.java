@@ -58,13 +58,19 @@ public final class Verdicts {
                     continue;
                 }
                 next = divergence.withSuspectOnUnreachable(
-                        next.with(server, its -> its.with(verdict)),
+                        withId(next, server, divergence).with(server, its -> its.with(verdict)),
                         divergence.differenceOf(server).errant());
                 hasMasterReusedId |= isPredecessorWithSameId(server);
             } else if (verdict instanceof Verdict.Consistent && next.of(server).isUnchecked()) {
                 next = withId(next, server, divergence).with(server, its -> its.with(verdict));
             }
             next = divergence.hasRecordedId(server) ? next : withId(next, server, divergence);
+        }
+        // after a promotion by another tool, the log lacks the accepted GTIDs of an old master that stays away
+        for (HostPort server : cluster.roles().all(ServerState::isUnchecked)) {
+            boolean isAway =
+                    !view.isReachable(server) && !divergence.idOf(server).isEmpty();
+            next = isAway && divergence.hasRecordedId(server) ? withId(next, server, divergence) : next;
         }
         return withResumedMaster(hasMasterReusedId ? withDuplicateIdOnReplicas(next) : next, master, millis);
     }

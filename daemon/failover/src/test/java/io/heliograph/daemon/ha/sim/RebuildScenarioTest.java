@@ -655,6 +655,35 @@ class RebuildScenarioTest extends Scenario {
         assertThat(sim.erasures.count()).isEqualTo(3);
     }
 
+    /** A MariaDB copy does not list the transactions of earlier masters, so the Raft log must. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_a_copy_is_promoted_after_a_promotion_by_hand_then_the_first_masters_writes_are_not_errant(
+            boolean isFirstMasterDead) {
+        start(Setup.asynchronous(MARIADB, 4).rebuild());
+        sim.rebuilds.listsHistory = false;
+        sim.operator.pause(null, 10_000);
+        sim.operator.promoteByHand(db2, true);
+        sim.run(500);
+        db1.kill();
+        if (!isFirstMasterDead) {
+            db1.restart(true);
+        }
+        expectMaster(db2);
+        sim.run(12_000);
+        rebuild(sim.db(3));
+        expect(sim.db(3), Phase.COMPLETED);
+        sim.operator.prefer(sim.db(3));
+        sim.run(5_000);
+
+        db2.kill();
+        expectMaster(sim.db(3));
+        expectCompletion();
+
+        assertThat(stateOf(last).isDiverged()).isFalse();
+        assertThat(last.replicatesFrom(sim.db(3))).isTrue();
+    }
+
     @Test
     void when_the_group_is_restored_during_a_rebuild_then_nothing_more_is_erased() {
         startWithErrantOldMaster(three(MYSQL).autoRebuild());
@@ -884,7 +913,7 @@ class RebuildScenarioTest extends Scenario {
         expectCompletion();
         sim.run(2_000);
 
-        heliograph("rebuild orders db3:3306");
+        rebuild(sim.db(3));
         sim.expect("db3 is erased", 20_000, () -> sim.erasures.count() == 1);
 
         assertThat(sim.erasures.areSaved(lost)).isTrue();

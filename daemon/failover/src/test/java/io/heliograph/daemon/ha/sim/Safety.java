@@ -79,6 +79,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A server with the master's data may be recorded as diverged if it shares its id with another server, or had the
  *       master's id when the leader last read it. So may a server with suspect GTIDs, or one that has skipped its
  *       source's transactions because of a duplicate id. So may all replicas of a master with its predecessor's id.
+ *   <li>A rebuilt server is recorded as diverged if its donor diverges before the copy has started up.
  * </ol>
  */
 final class Safety {
@@ -705,8 +706,15 @@ final class Safety {
                             || (source != null && each.lacksOwnTransactionsOf(source))
                             || earlier.identity().id().equals(sim.master().id())
                             || hasIdOfPredecessor
+                            || hasDivergedDonor(earlier)
                             || each.hasTwin(),
                     "S6: " + each + " is recorded as diverged, but has the data of " + sim.master());
         }
+    }
+
+    private boolean hasDivergedDonor(ServerState recipient) {
+        return recipient.isIncomplete()
+                && recipient.rebuild() != null
+                && sim.servers.get(recipient.rebuild().plan().donor()).differsFrom(sim.master());
     }
 }

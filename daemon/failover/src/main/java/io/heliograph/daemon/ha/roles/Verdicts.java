@@ -57,6 +57,7 @@ public final class Verdicts {
                 if (!isConfirmed(server)) {
                     continue;
                 }
+                // a diverged old master has accepted GTIDs, too, which a later master may not list
                 next = divergence.withSuspectOnUnreachable(
                         withId(next, server, divergence).with(server, its -> its.with(verdict)),
                         divergence.differenceOf(server).errant());
@@ -66,13 +67,24 @@ public final class Verdicts {
             }
             next = divergence.hasRecordedId(server) ? next : withId(next, server, divergence);
         }
-        // after a promotion by another tool, the log lacks the accepted GTIDs of an old master that stays away
-        for (HostPort server : cluster.roles().all(ServerState::isUnchecked)) {
-            boolean isAway =
-                    !view.isReachable(server) && !divergence.idOf(server).isEmpty();
-            next = isAway && divergence.hasRecordedId(server) ? withId(next, server, divergence) : next;
-        }
+        next = withIdsOfUnreachable(next);
         return withResumedMaster(hasMasterReusedId ? withDuplicateIdOnReplicas(next) : next, master, millis);
+    }
+
+    /**
+     * Updates the accepted GTIDs of the unchecked servers that cannot be compared now. After a promotion by another
+     * tool, those of the old master are out of date. A server with the master's id is left out, because its accepted
+     * GTIDs would change with every write.
+     */
+    private RoleState withIdsOfUnreachable(RoleState state) {
+        RoleState next = state;
+        for (HostPort server : cluster.roles().all(ServerState::isUnchecked)) {
+            String id = cluster.roles().of(server).identity().id();
+            if (!view.isReachable(server) && !id.isEmpty() && !id.equals(divergence.idOf(master))) {
+                next = withId(next, server, divergence);
+            }
+        }
+        return next;
     }
 
     /** Whether a difference has shown that the log does not have yet, so that another round must confirm it. */

@@ -304,6 +304,22 @@ class VerdictScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_dead_old_master_has_the_id_of_its_successor_then_the_writes_cause_no_log_entries() {
+        start(Setup.asynchronous(MARIADB, 3));
+        sim.operator.pause(null, HOUR);
+        db1.kill();
+        db2.restartWithIdOf(db1);
+        sim.operator.promoteByHand(db2, true);
+        heliograph("publish orders db2:3306");
+        sim.run(5_000);
+        long version = sim.cluster().roles().version();
+
+        sim.run(20_000);
+
+        assertThat(sim.cluster().roles().version()).isEqualTo(version);
+    }
+
+    @Test
     void when_an_old_master_returns_with_the_id_of_its_successor_then_only_the_old_master_is_diverged() {
         startWithDb2AsMaster(Setup.semiSync(MYSQL, 3));
         db1.restartWithIdOf(db2);

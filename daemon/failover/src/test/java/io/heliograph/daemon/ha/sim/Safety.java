@@ -79,7 +79,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A server with the master's data may be recorded as diverged if it shares its id with another server, or had the
  *       master's id when the leader last read it. So may a server with suspect GTIDs, or one that has skipped its
  *       source's transactions because of a duplicate id. So may all replicas of a master with its predecessor's id.
- *   <li>A rebuilt server is recorded as diverged if its donor diverges before the copy has started up.
+ *   <li>A rebuilt server is recorded as diverged if its donor diverges before the rebuilt server has restarted.
  * </ol>
  */
 final class Safety {
@@ -120,6 +120,10 @@ final class Safety {
 
     private @Nullable SimServer promotedByHand;
     private @Nullable SimServer promotedByHandBefore;
+
+    /** The candidate whose promotion was on its way when the group was restored, and arrived afterwards. */
+    private @Nullable SimServer promotedAfterRestore;
+
     private long promotedByHandAt;
 
     /** A statement that the previous group has sent can arrive after this. */
@@ -343,6 +347,8 @@ final class Safety {
                             + ", although the log did not allow that when it took the lock");
             if (server == sim.master()) {
                 adopt(server);
+            } else if (readAt <= restoredAt) {
+                promotedAfterRestore = server;
             }
         }
     }
@@ -423,6 +429,7 @@ final class Safety {
         lostWrites += before - acks.size();
         replaced.remove(next);
         losses.forget(next);
+        promotedAfterRestore = null;
         current = next;
     }
 
@@ -538,7 +545,7 @@ final class Safety {
         } else if (command instanceof Command.SetDetectedMaster && promotions != null) {
             promotions.onDetected();
         } else if (command instanceof Command.SetDetectedMaster) {
-            if (sim.master() != current() && isRivalOfTheOperator(sim.master())) {
+            if (sim.master() != current() && isRivalWithAllWrites(sim.master())) {
                 promotedByHand = null;
                 adopt(sim.master());
             }
@@ -557,9 +564,12 @@ final class Safety {
         }
     }
 
-    /** Whether the operator has promoted this server as well as a later one, and it has lost nothing. */
-    private boolean isRivalOfTheOperator(SimServer server) {
-        return server == promotedByHandBefore
+    /**
+     * Whether this server has lost nothing, and was promoted without the log: by the operator, who has also promoted a
+     * later one, or just after a restore.
+     */
+    private boolean isRivalWithAllWrites(SimServer server) {
+        return (server == promotedByHandBefore || server == promotedAfterRestore)
                 && server.isWritable()
                 && acks.stream().allMatch(ack -> server.has(ack.transaction()));
     }

@@ -36,7 +36,7 @@ final class Context {
     private static final Duration STALL = Duration.ofMillis(200);
 
     /** The leader repeats its count of waiting failovers in each monitoring round. */
-    private static final Duration WAITING_REPORT_TTL = Duration.ofSeconds(5);
+    private static final Duration FAILOVER_COUNT_TTL = Duration.ofSeconds(5);
 
     private static final Duration FAILURE_LOG_INTERVAL = Duration.ofMinutes(1);
 
@@ -66,8 +66,8 @@ final class Context {
     private final Streak withoutMajority = new Streak();
     private @Nullable NodeContact contact;
     private @Nullable Moment delayedAt;
-    private int waitingOnLeader;
-    private Moment waitingReportedAt = new Moment(0);
+    private int failoversWaitingOnLeader;
+    private Moment failoversCountedAt = new Moment(0);
 
     Context(Supplier<ReplicatedState> state, FailoverLimit limit) {
         this.limit = limit;
@@ -173,14 +173,15 @@ final class Context {
     }
 
     /** Records how many failovers wait on the leader, which can be another node. */
-    void setWaitingOnLeader(int waitingFailovers) {
-        waitingOnLeader = waitingFailovers;
-        waitingReportedAt = moment();
+    void setFailoversWaitingOnLeader(int waitingFailovers) {
+        failoversWaitingOnLeader = waitingFailovers;
+        failoversCountedAt = moment();
     }
 
     /** How many failovers wait for an overloaded leader. */
     int waitingFailovers() {
-        return Math.max(failovers.size(), isWithin(WAITING_REPORT_TTL, waitingReportedAt) ? waitingOnLeader : 0);
+        return Math.max(
+                failovers.size(), isWithin(FAILOVER_COUNT_TTL, failoversCountedAt) ? failoversWaitingOnLeader : 0);
     }
 
     /** @param due when this step should have run; null if that is unknown */

@@ -501,7 +501,7 @@ public final class Controller {
         if (query instanceof Query.OwnReport own) {
             own.urgent().forEach(probes::prioritize);
             if (own.waitingFailovers() > 0) {
-                context.setWaitingOnLeader(own.waitingFailovers());
+                context.setFailoversWaitingOnLeader(own.waitingFailovers());
             }
             Map<String, MasterEvidence> deadMasters = new HashMap<>();
             for (String alias : new TreeSet<>(own.aliases())) {

@@ -149,7 +149,7 @@ final class Monitor {
         private final Streak examination = new Streak();
 
         /** When an {@link #examination} last ended without a failover; null for never. */
-        private @Nullable Moment passedOverAt;
+        private @Nullable Moment examinationEndedAt;
 
         private Streak masterDead = new Streak();
         /** The start of the last {@link #masterDead}; outlasts the withdrawal of the master. */
@@ -240,9 +240,9 @@ final class Monitor {
         void noteExamination(Sample<?> round) {
             examination.observe(round, isSuspect());
             if (!examination.holds()) {
-                passedOverAt = null;
+                examinationEndedAt = null;
             } else if (examination.heldFor(EXAMINATION_TIME)) {
-                passedOverAt = context.moment();
+                examinationEndedAt = context.moment();
                 examination.observe(round, false);
             }
         }
@@ -316,7 +316,7 @@ final class Monitor {
         }
         if (!cluster.revision().equals(progress.cluster.revision())) {
             progress.revisedAt = context.moment();
-            progress.passedOverAt = null;
+            progress.examinationEndedAt = null;
             progress.incompleteSince = context.moment();
             progress.isOutdated = false;
             progress.restart();
@@ -345,7 +345,7 @@ final class Monitor {
                 progress.changedAt = context.moment();
             }
             progress.lostAt = null;
-            progress.passedOverAt = null;
+            progress.examinationEndedAt = null;
             progress.restart();
         }
     }
@@ -381,14 +381,14 @@ final class Monitor {
         isRoundRunning = true;
         long unexamined = suspects.stream()
                 .filter(each -> context.wasDelayedWithin(EXAMINATION_TIME) || probes.isOverloaded())
-                .filter(each -> each.passedOverAt == null && !urgent.contains(each.cluster.alias()))
+                .filter(each -> each.examinationEndedAt == null && !urgent.contains(each.cluster.alias()))
                 .count();
         Query.OwnReport query = new Query.OwnReport(
                 new LinkedHashSet<>(requested.keySet()),
                 urgent,
                 context.failovers().size() + (int) unexamined);
         if (context.isLeader()) {
-            context.setWaitingOnLeader(query.waitingFailovers());
+            context.setFailoversWaitingOnLeader(query.waitingFailovers());
         }
         Duration timeout = context.hasCome(longTimeoutUntil) ? REPORT_TIMEOUT : MAX_REPORT_TIMEOUT;
         context.call(new Call.AskPeers(query, timeout), round -> onReports(requested, round));
@@ -402,7 +402,7 @@ final class Monitor {
                 : clusters.values().stream()
                         .filter(Progress::isSuspect)
                         .sorted(Comparator.comparing(
-                                        (Progress each) -> each.passedOverAt,
+                                        (Progress each) -> each.examinationEndedAt,
                                         Comparator.nullsFirst(Comparator.naturalOrder()))
                                 .thenComparing(each -> !each.cluster.isDemoting()))
                         .toList();

@@ -153,17 +153,17 @@ public record Round(
     }
 
     /**
-     * Whether a failover has too few usable servers left for the semi-sync that its new master inherits.
+     * Whether a failover has too few servers left for the semi-sync that its new master inherits. The count includes
+     * that master, but no server that is diverged or out of service.
      *
-     * @param published the roles with the new master
+     * @param roles under the new master
      */
-    boolean lacksReplicasForAcks(RoleState published) {
+    boolean lacksReplicasForAcks(RoleState roles) {
         int requiredAcks = reparent().baseline().semiSync().requiredAcks();
         return reparent().isFailover()
                 && servers().stream()
                                 .filter(server -> isReachable(server) || probes.isReachable(server))
-                                .filter(server ->
-                                        !published.of(server).isDiverged() && !published.isOutOfService(server))
+                                .filter(server -> !roles.of(server).isDiverged() && !roles.isOutOfService(server))
                                 .count()
                         <= requiredAcks;
     }

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A transition begins when the Raft log announces a change. For all servers, that is the publication of a reparent's
  * master. For one replica, it is the restart of its receiver. The transition ends when the log shows that the change is
  * complete, every node has probed the server since, and its receiver has connected. It ends earlier if the server
- * fails, or after {@link #MAX_DURATION}. But it does not expire while overloaded nodes have no probe from after its
- * completion.
+ * fails, or after {@link #MAX_DURATION}. A completed change outlasts that limit while the server's newest probe
+ * predates the completion.
  *
  * <p>The log cannot announce a crash of the master. So a replica that has lost its connection is in transition, too,
  * until a later probe shows whether the master is still alive.
@@ -115,7 +115,8 @@ public final class Transitions {
         Moment completed = change.completed();
         return round.received().isAfter(change.announced().plus(MAX_DURATION))
                 && (completed == null
-                        || !isOlder(round.value().get(server), round.sent().since(completed)));
+                        || !isOlderResponse(
+                                round.value().get(server), round.sent().since(completed)));
     }
 
     /** Whether the master has responded to a probe that began after the other result last changed. */
@@ -129,10 +130,10 @@ public final class Transitions {
     }
 
     private static boolean hasOlderProbe(List<Map<HostPort, ProbeResult>> reports, HostPort server, Duration age) {
-        return probesOf(server, reports).anyMatch(probe -> isOlder(probe, age));
+        return probesOf(server, reports).anyMatch(probe -> isOlderResponse(probe, age));
     }
 
-    private static boolean isOlder(ProbeResult probe, Duration age) {
+    private static boolean isOlderResponse(ProbeResult probe, Duration age) {
         return probe.isReachable() && probe.ageMillis() > age.toMillis();
     }
 

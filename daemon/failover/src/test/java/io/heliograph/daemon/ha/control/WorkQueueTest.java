@@ -127,7 +127,7 @@ class WorkQueueTest {
     }
 
     @Test
-    void when_failovers_wait_for_a_delayed_node_then_checks_get_only_their_share_until_it_has_caught_up() {
+    void when_failovers_wait_for_a_delayed_node_then_probes_get_only_their_share_until_it_has_caught_up() {
         submitMany(40, Priority.MASTER_PROBE);
         submitMany(16, Priority.DUE);
 
@@ -141,7 +141,7 @@ class WorkQueueTest {
     }
 
     @Test
-    void when_a_delayed_node_has_no_urgent_work_then_its_checks_go_on() {
+    void when_a_delayed_node_has_no_urgent_work_then_its_probes_go_on() {
         submitMany(40, Priority.REPLICA_PROBE);
         isDelayed = true;
 

@@ -258,7 +258,7 @@ class ConditionsTest {
 
     @ParameterizedTest
     @CsvSource({"9000, OPERATION_RUNNING", "1000, MASTER_READ_ONLY"})
-    void when_a_late_node_sees_a_read_only_master_then_only_a_probe_from_after_the_promotion_blames_it(
+    void when_an_overloaded_node_sees_a_read_only_master_then_only_a_probe_from_after_the_promotion_blames_it(
             long ageMillis, Condition expected) {
         Reparent failover = Reparent.of(Reparent.Kind.AUTOMATIC_FAILOVER, DB2, DB1, Reparent.Baseline.NONE, "");
         RegisteredCluster promoting = cluster(DB1, AUTOMATIC, failover.in(Reparent.Phase.PROMOTING));

@@ -284,7 +284,8 @@ public final class Candidates {
     /** The servers whose settings would make an automatic failover slow or unsafe. */
     public List<Candidate> misconfigured() {
         return cluster.servers().stream()
-                .filter(server -> cluster.policy().isAutomatic() && !cluster.isReparenting())
+                .filter(server -> cluster.policy().isAutomatic())
+                .filter(server -> !server.equals(master) || !cluster.isReparenting())
                 // the master's settings matter only if semi-sync must prove zero loss, and the leader has not turned it
                 // off
                 .filter(server -> !server.equals(master)
@@ -311,7 +312,7 @@ public final class Candidates {
                 .filter(each -> each.condition() != Condition.NONE)
                 .map(each -> new Candidate(server, List.of(faults(server).get(0).blocker()), each.condition()))
                 .or(() -> misconfigured().stream()
-                        .filter(each -> each.server().equals(server))
+                        .filter(each -> each.server().equals(server) && !cluster.isReparenting())
                         .findFirst());
     }
 

@@ -18,6 +18,7 @@ import io.heliograph.daemon.ha.control.Effect;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
+import io.heliograph.daemon.ha.model.Warning;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -266,6 +267,21 @@ class HookScenarioTest extends Scenario {
         db1.restart(true);
         expectRunning(POST_PROMOTE);
         assertThat(runs()).containsExactly("post-promote db1");
+    }
+
+    @Test
+    void when_post_promote_hangs_then_readiness_still_warns_of_a_replica_with_a_long_timeout() {
+        start(POST_PROMOTE, HANGS);
+        db1.restart(true);
+        expectRunning(POST_PROMOTE);
+
+        sim.operator.pause(last, HOUR); // otherwise, the leader would correct the timeout
+        sim.run(1_000);
+        last.setNetTimeout(60);
+        sim.run(10_000);
+
+        assertThat(sim.cluster().isReparenting()).isTrue();
+        assertThat(ready().has(Warning.Kind.SLOW_DETECTION)).isTrue();
     }
 
     @ParameterizedTest

@@ -287,14 +287,18 @@ class VerdictScenarioTest extends Scenario {
         assertThat(sim.status().readiness()).isNotInstanceOf(Readiness.Ready.class);
     }
 
-    @Test
-    void when_the_operator_publishes_a_replica_that_has_just_got_the_id_of_the_master_then_all_others_are_diverged() {
+    private void publishDb2WithIdOfDeadMaster() {
         start(Setup.asynchronous(MARIADB, 3));
         sim.operator.pause(null, HOUR);
         db1.kill();
         db2.restartWithIdOf(db1);
         sim.operator.promoteByHand(db2, true);
         heliograph("publish orders db2:3306");
+    }
+
+    @Test
+    void when_the_operator_publishes_a_replica_that_has_just_got_the_id_of_the_master_then_all_others_are_diverged() {
+        publishDb2WithIdOfDeadMaster();
         sim.run(3_000);
         db1.restart(true);
 
@@ -305,12 +309,7 @@ class VerdictScenarioTest extends Scenario {
 
     @Test
     void when_a_dead_old_master_has_the_id_of_its_successor_then_the_writes_cause_no_log_entries() {
-        start(Setup.asynchronous(MARIADB, 3));
-        sim.operator.pause(null, HOUR);
-        db1.kill();
-        db2.restartWithIdOf(db1);
-        sim.operator.promoteByHand(db2, true);
-        heliograph("publish orders db2:3306");
+        publishDb2WithIdOfDeadMaster();
         sim.run(5_000);
         long version = sim.cluster().roles().version();
 

@@ -175,10 +175,12 @@ final class Faults {
             int own = server.backUp().id();
             sim.trace("FAULT: " + server + " restarts with the id of " + twin);
             server.restartWithIdOf(twin);
-            (random.nextBoolean() ? lasting : passing).add(() -> {
+            Runnable end = () -> {
                 sim.trace("END: " + server + " restarts with its own id");
                 server.restartWithId(own);
-            });
+            };
+            (random.nextBoolean() ? lasting : passing).add(end);
+            servers.put(end, List.of(server));
         }
     }
 
@@ -323,10 +325,13 @@ final class Faults {
             each.setTruncatesAtRecovery(truncates);
             each.flushesCommits = truncates;
         });
-        lasting.add(() -> victims.forEach(each -> {
-            each.setTruncatesAtRecovery(false);
-            each.flushesCommits = true;
-        }));
+        // before any dead server starts, because a running process cannot lose the option with which it has truncated
+        lasting.add(
+                0,
+                () -> victims.forEach(each -> {
+                    each.setTruncatesAtRecovery(false);
+                    each.flushesCommits = true;
+                }));
         return later(Safety.NOTICE_MILLIS, () -> crash(victims));
     }
 

@@ -559,7 +559,12 @@ final class Liveness {
                 return node + " shows " + status;
             }
         }
-        return "";
+        // just after a publication, the status does not show the faults of the replicas yet
+        return sim.servers.all().stream()
+                .filter(each -> each.hasMoreThan(master))
+                .map(each -> each + " has data that the master lacks")
+                .findFirst()
+                .orElse("");
     }
 
     private String replicaDifference(List<SimServer> servers) {

@@ -241,7 +241,7 @@ public final class Controller {
         probes.tick();
         readReplicas.tick();
         long millis = context.now().millis();
-        statusBudget = context.waitingFailovers() > 0 ? 1 : STATUSES_PER_TICK;
+        statusBudget = WorkQueue.routineBatchSize(STATUSES_PER_TICK, context.waitingFailovers() > 0);
         Stream.concat(rediagnosed.stream(), outdated.stream())
                 .distinct()
                 .limit(statusBudget)

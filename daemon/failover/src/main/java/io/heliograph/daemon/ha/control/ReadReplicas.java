@@ -43,9 +43,6 @@ final class ReadReplicas {
     /** Clusters that one round reviews. */
     private static final int ROUND_SIZE = 100;
 
-    /** Clusters that one round reviews while failovers wait. */
-    private static final int SMALL_ROUND_SIZE = 4;
-
     private static final class Tracked {
         private final Map<HostPort, ReadHistory> histories = new HashMap<>();
 
@@ -151,7 +148,7 @@ final class ReadReplicas {
         if (isRoundRunning || !context.hasCome(roundAt) || (changing.isEmpty() && uncertain.isEmpty())) {
             return;
         }
-        int size = context.waitingFailovers() > 0 ? SMALL_ROUND_SIZE : ROUND_SIZE;
+        int size = WorkQueue.routineBatchSize(ROUND_SIZE, context.waitingFailovers() > 0);
         // a quarter is kept for the uncertain clusters, so that none starves
         Set<String> aliases = Stream.concat(changing.stream().limit(size - size / 4), uncertain.stream())
                 .limit(size)

@@ -102,6 +102,15 @@ final class WorkQueue {
         laneOf.entrySet().removeIf(each -> !each.getValue().tasks.containsKey(each.getKey()));
     }
 
+    /**
+     * The share of routine work that runs in batches, and has no {@link #load}. It shrinks like that of routine tasks.
+     *
+     * @return at least 1
+     */
+    static int routineBatchSize(int usualSize, boolean failoversWait) {
+        return failoversWait ? 1 + (usualSize - 1) / ROUTINE_DIVISOR_DURING_FAILOVERS : usualSize;
+    }
+
     /** How many clusters can have a round in flight. */
     int maxRounds() {
         return capacity / ROUND_LOAD;

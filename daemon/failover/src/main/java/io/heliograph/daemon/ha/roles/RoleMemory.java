@@ -57,6 +57,9 @@ public final class RoleMemory {
      */
     private static final Duration MARKER_BACKOFF = Duration.ofSeconds(20);
 
+    /** A leader that keeps up runs a round this often while commits wait. A longer gap is its own delay. */
+    private static final Duration ROUND_INTERVAL = Duration.ofMillis(250);
+
     /** The last attempt to restart a replica's receiver; {@code run} identifies the server's process. */
     private record Restart(Operation<?> operation, String runId, Moment at) {}
 
@@ -75,6 +78,8 @@ public final class RoleMemory {
         private final Map<HostPort, Long> withoutAckAtFence = new HashMap<>();
         private final Deque<Sample<GtidSet>> positions = new ArrayDeque<>();
         private final Streak receivedCommitsHang = new Streak();
+        private @Nullable Moment lastRoundAt;
+        private Duration activeTimeWithoutAcks = Duration.ZERO;
         private List<HostPort> diverged = List.of();
         private SemiSyncSet.@Nullable Claim claim;
         private @Nullable GtidSet marker;
@@ -176,6 +181,16 @@ public final class RoleMemory {
                 master.isWritable()
                         && master.isSemiSyncMaster()
                         && (master.waitingCommits() > 0 || master.lacksSemiSyncClients()));
+        if (master.isWritable() && !hasLackedAcksFor(HUNG_AFTER)) {
+            work.activeTimeWithoutAcks = Duration.ZERO;
+        }
+    }
+
+    private void addActiveTime(Moment roundAt) {
+        Duration gap = work.lastRoundAt == null ? Duration.ZERO : roundAt.since(work.lastRoundAt);
+        work.activeTimeWithoutAcks =
+                work.activeTimeWithoutAcks.plus(gap.compareTo(ROUND_INTERVAL) < 0 ? gap : ROUND_INTERVAL);
+        work.lastRoundAt = roundAt;
     }
 
     /** Call on the leader, before {@link Roles} gets these locked reads. */
@@ -209,6 +224,7 @@ public final class RoleMemory {
         if (!master.isReachable()) {
             return;
         }
+        addActiveTime(reads.received());
         observeMaster(reads.with(master.server()));
         work.positions.removeIf(each -> reads.sent().isAfter(each.sent().plus(MAX_RECEIVER_LAG)));
         work.positions.add(reads.with(master.server().executed()));
@@ -330,6 +346,14 @@ public final class RoleMemory {
 
     boolean hasLackedAcksFor(Duration duration) {
         return lacksAcks.heldFor(duration);
+    }
+
+    /**
+     * For how long this leader has run rounds while the master could not commit. Each round counts for at most
+     * {@link #ROUND_INTERVAL}.
+     */
+    Duration activeTimeWithoutAcks() {
+        return work.activeTimeWithoutAcks;
     }
 
     /** See {@link LargeTransaction#isInTransit}. */

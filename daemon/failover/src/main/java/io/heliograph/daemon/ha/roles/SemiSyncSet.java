@@ -41,8 +41,8 @@ import java.util.stream.Stream;
  */
 public final class SemiSyncSet {
 
-    /** It is bounded, because the start of a replica can also fail for good. */
-    private static final Duration LATE_LEADER_ACK_TIMEOUT = Duration.ofMinutes(1);
+    /** A delayed leader gives up starting the replicas after this much {@link RoleMemory#activeTimeWithoutAcks}. */
+    private static final Duration REPLICA_START_TIMEOUT = Duration.ofSeconds(10);
 
     /**
      * What was true before a marker was written, and what its arrival therefore proves.
@@ -358,14 +358,19 @@ public final class SemiSyncSet {
 
     // ---- commits that wait
 
-    /** How long the master may wait for ACKs. That a late leader has yet to start the replicas is not their fault. */
+    /**
+     * How long the master may wait for ACKs. While a delayed leader is still starting the replicas, only the master's
+     * own timeout applies. Periodic probes always use the usual timeout, so that they keep triggering rounds.
+     */
     Duration ackTimeout() {
         boolean awaitsLeader = memory.isLeaderLate()
+                && view.basis() == ClusterView.Basis.LOCKED_READS
+                && memory.activeTimeWithoutAcks().compareTo(REPLICA_START_TIMEOUT) < 0
                 && isEnough(state.semiSyncSet().stream()
                         .filter(server -> isBusy(server)
                                 || isAboutToSendAcks(server)
                                 || (cluster.isReparenting() && view.isReachable(server))));
-        return awaitsLeader ? LATE_LEADER_ACK_TIMEOUT : SemiSyncReplicas.ACK_TIMEOUT;
+        return awaitsLeader ? Duration.ofMillis(ServerStatus.DAY_MILLIS) : SemiSyncReplicas.ACK_TIMEOUT;
     }
 
     /** Whether a replica has missed this round although it is alive, most likely because of a running operation. */

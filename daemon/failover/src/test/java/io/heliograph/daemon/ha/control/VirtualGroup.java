@@ -32,6 +32,9 @@ final class VirtualGroup {
     /** The calls that have been served, oldest first. */
     final List<Call<?>> served = new ArrayList<>();
 
+    /** The servers on which every operation fails. */
+    final List<HostPort> rejectingServers = new ArrayList<>();
+
     int callsPerTick = Integer.MAX_VALUE;
 
     /** The nodes respond to each other's monitoring rounds only once in this many ticks. */
@@ -101,7 +104,9 @@ final class VirtualGroup {
         } else if (call instanceof Call.ReadLocked read) {
             return status(read.server());
         } else if (call instanceof Call.Execute<?> execute && node == leader()) {
-            return serversAt.get(execute.server()).execute(server(execute.server()), execute.operation());
+            return rejectingServers.contains(execute.server())
+                    ? Outcome.failed(Outcome.State.ERROR, "access denied")
+                    : serversAt.get(execute.server()).execute(server(execute.server()), execute.operation());
         } else if (call instanceof Call.Barrier) {
             return node == leader();
         } else if (call instanceof Call.Commit commit) {

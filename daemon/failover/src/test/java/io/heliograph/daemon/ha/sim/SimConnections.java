@@ -181,15 +181,17 @@ final class SimConnections {
 
     /** On MariaDB, this waits behind the second of two commits that have no ACK. */
     void readPurged(SimServer server, Consumer<Outcome<GtidSet>> done) {
-        if (!server.listsBinaryLogs() || (server.isMariaDb() && (server.waitingCommits() > 1 || server.isDiskFull()))) {
-            process.after(
-                    QUERY_TIMEOUT_MILLIS, () -> done.accept(Outcome.failed(Outcome.State.UNREACHABLE, "no response")));
+        Runnable timeOut =
+                () -> process.run(() -> done.accept(Outcome.failed(Outcome.State.UNREACHABLE, "no response")));
+        Runnable read = () -> inspect(server, SimServer::purged, done);
+        long start = sim.now();
+        if (!server.listsBinaryLogs() || (server.isMariaDb() && server.isDiskFull())) {
+            sim.after(QUERY_TIMEOUT_MILLIS, timeOut);
+        } else if (server.isMariaDb() && server.waitingCommits() > 1) {
+            // measured on 10.11, with 16 writers and round trips of 200 ms: the read takes 0.2 to 0.6 s
+            sim.await(0, () -> !server.hasCommitWaitingSince(start), start + QUERY_TIMEOUT_MILLIS, read, timeOut);
         } else {
-            query(
-                    server.address(),
-                    QUERY_TIMEOUT_MILLIS,
-                    () -> server.isOutOfConnections() ? tooManyConnections() : Outcome.ok(server.purged()),
-                    done);
+            read.run();
         }
     }
 

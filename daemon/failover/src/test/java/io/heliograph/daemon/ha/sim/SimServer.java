@@ -548,6 +548,11 @@ public final class SimServer {
         return waiting.size();
     }
 
+    /** Whether a commit from this time or earlier still waits for its ACK. */
+    boolean hasCommitWaitingSince(long time) {
+        return !waiting.isEmpty() && waiting.get(0).transaction.time() <= time;
+    }
+
     /** Changes whenever the connections of applications are closed. */
     public long clientGeneration() {
         return clientGeneration;

@@ -258,4 +258,21 @@ abstract class RealOperationContract extends OperationContract {
             succeed(1, new Operation.Fence());
         }
     }
+
+    @Test
+    void when_a_master_refuses_a_replica_that_is_ahead_then_the_error_outlasts_the_reuse_of_those_gtids() {
+        commit(1);
+        awaitReplicated(1, 2);
+        succeed(2, new Operation.StopReceiver(false));
+        real().run(1, real().resetBinaryLogs());
+        commit(1);
+
+        succeed(2, new Operation.StartReceiver());
+        servers.eventually(() -> assertThat(source(2).isPositionRefused()).isTrue());
+        while (!executed(1).contains(executed(2))) {
+            commit(1);
+        }
+
+        assertThat(source(2).wasAheadOfSource()).as(source(2).error()).isTrue();
+    }
 }

@@ -133,6 +133,11 @@ final class RealPair implements ServerPair {
         return servers.get(number - 1);
     }
 
+    /** The statement that makes a server forget its binary logs and their GTIDs. */
+    String resetBinaryLogs() {
+        return release == null ? "reset master" : release.resetBinaryLogs();
+    }
+
     private String disableSemiSync(boolean isMaster) {
         // MariaDB's variables have the names of MySQL's older plugins
         return "set global " + Objects.requireNonNullElse(release, Release.V8_0).semiSync(isMaster) + "enabled = 0";
@@ -258,10 +263,7 @@ final class RealPair implements ServerPair {
                     "drop event if exists unused");
         }
         for (int server = 1; server <= 2; server++) {
-            run(
-                    server,
-                    release == null ? "reset master" : release.resetBinaryLogs(),
-                    either("set global gtid_slave_pos = ''", "do 0"));
+            run(server, resetBinaryLogs(), either("set global gtid_slave_pos = ''", "do 0"));
         }
         replicateByHand(2, 1);
     }

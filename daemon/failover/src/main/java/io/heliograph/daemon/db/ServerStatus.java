@@ -194,6 +194,9 @@ public record ServerStatus(
             String error,
             boolean hasApplierError) {
 
+        /** Ends the {@link #error} of a replica that {@link #wasAheadOfSource}. */
+        public static final String AHEAD_OF_SOURCE = ": it had transactions that its source lacked";
+
         private static final Pattern NETWORK_ERROR =
                 Pattern.compile("Can't connect|Lost connection|Unknown server host|Too many connections");
         private static final Pattern MYSQL_LAST_ATTEMPT = Pattern.compile("attempt (\\d+)/\\1\\b");
@@ -217,6 +220,14 @@ public record ServerStatus(
         /** Whether the receiver has ended with the source's error 1236, which a MySQL replica reports as 13114. */
         public boolean isPositionRefused() {
             return !isStarted && (error.contains("error 1236") || error.contains("error 13114"));
+        }
+
+        /**
+         * Whether the source has refused this replica for having GTIDs that the source lacked. The error stays until
+         * the receiver restarts, even if the source issues those GTIDs meanwhile.
+         */
+        public boolean wasAheadOfSource() {
+            return isPositionRefused() && error.endsWith(AHEAD_OF_SOURCE);
         }
 
         /** Whether MariaDB's {@code gtid_strict_mode} has stopped the applier, and the receiver is connected. */

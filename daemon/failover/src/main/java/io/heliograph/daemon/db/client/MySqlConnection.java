@@ -1,6 +1,7 @@
 package io.heliograph.daemon.db.client;
 
 import io.heliograph.daemon.db.Flavor;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
 import io.netty.buffer.ByteBuf;
@@ -75,6 +76,10 @@ final class MySqlConnection extends SqlConnection {
      * its workers.
      */
     private static final List<String> REPLICATION_ERRORS = List.of("Last_", "Last_IO_", "Last_SQL_");
+
+    /** Error 1236 has many causes, and only its text tells them apart. MariaDB's wording comes first, then MySQL's. */
+    private static final Pattern REPLICA_IS_AHEAD =
+            Pattern.compile("Got fatal error 1236 .{0,100}(requested to start from GTID|has more GTIDs than)");
 
     private static final Pattern CONNECTING = Pattern.compile("[Ee]rror (re)?connecting to ");
     /** The numbers that tell whether a receiver has used up its attempts to connect. */
@@ -231,6 +236,9 @@ final class MySqlConnection extends SqlConnection {
     private static String describe(String errno, String text) {
         if (text.isEmpty()) {
             return "";
+        }
+        if (REPLICA_IS_AHEAD.matcher(text).lookingAt()) {
+            return ServerText.error(errno) + ServerStatus.Source.AHEAD_OF_SOURCE;
         }
         Matcher retries = RETRIES.matcher(text);
         boolean isConnecting = CONNECTING.matcher(text).lookingAt();

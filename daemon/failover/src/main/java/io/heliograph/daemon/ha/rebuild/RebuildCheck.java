@@ -287,7 +287,7 @@ public final class RebuildCheck {
     private Optional<Blocker> checkErrant() {
         boolean hasUnlistedData =
                 recipient.isReachable() && recipient.server().executed().isEmpty() && !isEmpty(server);
-        boolean isUnknown = ((isStopped() || hasUnlistedData || hasForgottenErrantGtids())
+        boolean isUnknown = ((isStopped() || hasUnlistedData || hasForgottenErrantGtids() || hasReusedGtids())
                         && !roles.of(server).isIncomplete())
                 || (roles.of(server).verdict().hasUnknownData() && !isEmpty(server));
         if (options.discardsErrant()) {
@@ -310,6 +310,13 @@ public final class RebuildCheck {
                 && !isEmpty(server)
                 && !status.allTransactions()
                         .contains(GtidSet.parse(diverged.gtids()).of(status.id()));
+    }
+
+    /** Whether the master once lacked GTIDs of this replica, and has since issued them for other transactions. */
+    private boolean hasReusedGtids() {
+        return master.equals(recipient.source())
+                && recipient.server().sources().stream().anyMatch(ServerStatus.Source::wasAheadOfSource)
+                && errant().isEmpty();
     }
 
     /** A schema that was created without the binary log leaves no errant transaction. */

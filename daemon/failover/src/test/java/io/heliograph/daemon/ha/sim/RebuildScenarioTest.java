@@ -996,4 +996,22 @@ class RebuildScenarioTest extends Scenario {
         sim.run(40_000);
         assertThat(awaitText(Condition.UNREACHABLE_MASTER, 0)).contains("unsafe accept-data orders db3:3306");
     }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_master_has_reused_the_gtids_of_a_replica_that_it_refused_then_a_rebuild_needs_discard_errant(
+            String version) {
+        start(Setup.asynchronous(version, 2).manual().rebuild());
+        db1.truncate(10);
+        db2.stopReceiver();
+        db2.startReceiver();
+        sim.run(5_000);
+        assertThat(db1.status().executed().contains(db2.status().executed())).isTrue();
+        assertThat(db2.missingOn(db1)).isNotEmpty();
+
+        assertThat(sim.operator.run("heliograph rebuild orders db2:3306")).isFalse();
+
+        heliograph("rebuild orders db2:3306 --discard-errant");
+        expect(db2, Phase.COMPLETED);
+    }
 }

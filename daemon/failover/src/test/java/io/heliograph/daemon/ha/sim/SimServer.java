@@ -662,7 +662,7 @@ public final class SimServer {
             return;
         }
         if (hasDivergedFrom(from)) {
-            failReceiver("Got fatal error 1236 from master: the slave has diverged");
+            failReceiver("error 1236" + ServerStatus.Source.AHEAD_OF_SOURCE);
             return;
         }
         receiver = Receiver.CONNECTED;

@@ -168,7 +168,7 @@ final class Reconciler {
     }
 
     private void enter(RegisteredCluster cluster) {
-        memory.setLeaderLate(context.wasDelayedWithin(SemiSyncReplicas.ACK_TIMEOUT));
+        memory.setLeaderDelayed(context.wasDelayedWithin(SemiSyncReplicas.ACK_TIMEOUT));
         Reparent reparent = cluster.reparentOrNull();
         Scope current = new Scope(
                 context.leaderTerm(),

@@ -103,7 +103,7 @@ final class WorkQueue {
     }
 
     /**
-     * The share of routine work that runs in batches, and has no {@link #load}. It shrinks like that of routine tasks.
+     * How many statuses or replica lists one batch may cover. Like all routine work, they yield while failovers wait.
      *
      * @return at least 1
      */

@@ -17,6 +17,7 @@ import io.heliograph.daemon.ha.rebuild.RebuildMemory;
 import io.heliograph.daemon.ha.topology.LargeTransaction;
 import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -57,8 +58,8 @@ public final class RoleMemory {
      */
     private static final Duration MARKER_BACKOFF = Duration.ofSeconds(20);
 
-    /** A leader that keeps up runs a round this often while commits wait. A longer gap is its own delay. */
-    private static final Duration ROUND_INTERVAL = Duration.ofMillis(250);
+    /** The usual gap between two rounds while commits wait. A longer gap may be the leader's own delay. */
+    private static final Duration MAX_TIME_PER_ROUND = Duration.ofMillis(250);
 
     /** The last attempt to restart a replica's receiver; {@code run} identifies the server's process. */
     private record Restart(Operation<?> operation, String runId, Moment at) {}
@@ -78,8 +79,6 @@ public final class RoleMemory {
         private final Map<HostPort, Long> withoutAckAtFence = new HashMap<>();
         private final Deque<Sample<GtidSet>> positions = new ArrayDeque<>();
         private final Streak receivedCommitsHang = new Streak();
-        private @Nullable Moment lastRoundAt;
-        private Duration activeTimeWithoutAcks = Duration.ZERO;
         private List<HostPort> diverged = List.of();
         private SemiSyncSet.@Nullable Claim claim;
         private @Nullable GtidSet marker;
@@ -115,15 +114,21 @@ public final class RoleMemory {
     /** For each stopped receiver, the longest time for which it can have tried to connect. */
     private final Map<HostPort, Duration> triedFor = new HashMap<>();
 
-    private boolean isLeaderLate;
+    /** Outlasts the term, because leaders that keep changing must not block the master's writes for good. */
+    private Duration activeTimeWithoutAcks = Duration.ZERO;
+
+    /** The last round that read the master, with the cluster's revision at that time. */
+    private @Nullable Sample<Revision> lastRound;
+
+    private boolean isLeaderDelayed;
 
     /** Call before each round, with whether this node's own delay can have held up the last ones. */
-    public void setLeaderLate(boolean isLate) {
-        isLeaderLate = isLate;
+    public void setLeaderDelayed(boolean isDelayed) {
+        isLeaderDelayed = isDelayed;
     }
 
-    boolean isLeaderLate() {
-        return isLeaderLate;
+    boolean isLeaderDelayed() {
+        return isLeaderDelayed;
     }
 
     public PurgedGtids purged() {
@@ -182,15 +187,20 @@ public final class RoleMemory {
                         && master.isSemiSyncMaster()
                         && (master.waitingCommits() > 0 || master.lacksSemiSyncClients()));
         if (master.isWritable() && !hasLackedAcksFor(HUNG_AFTER)) {
-            work.activeTimeWithoutAcks = Duration.ZERO;
+            activeTimeWithoutAcks = Duration.ZERO;
         }
     }
 
-    private void addActiveTime(Moment roundAt) {
-        Duration gap = work.lastRoundAt == null ? Duration.ZERO : roundAt.since(work.lastRoundAt);
-        work.activeTimeWithoutAcks =
-                work.activeTimeWithoutAcks.plus(gap.compareTo(ROUND_INTERVAL) < 0 ? gap : ROUND_INTERVAL);
-        work.lastRoundAt = roundAt;
+    /** Each publication of a master begins at zero. */
+    private void addActiveTime(Sample<Revision> round) {
+        if (lastRound == null || !lastRound.value().equals(round.value())) {
+            activeTimeWithoutAcks = Duration.ZERO;
+        } else {
+            Duration gap = round.received().since(lastRound.received());
+            activeTimeWithoutAcks =
+                    activeTimeWithoutAcks.plus(gap.compareTo(MAX_TIME_PER_ROUND) < 0 ? gap : MAX_TIME_PER_ROUND);
+        }
+        lastRound = round;
     }
 
     /** Call on the leader, before {@link Roles} gets these locked reads. */
@@ -224,7 +234,7 @@ public final class RoleMemory {
         if (!master.isReachable()) {
             return;
         }
-        addActiveTime(reads.received());
+        addActiveTime(reads.with(cluster.revision()));
         observeMaster(reads.with(master.server()));
         work.positions.removeIf(each -> reads.sent().isAfter(each.sent().plus(MAX_RECEIVER_LAG)));
         work.positions.add(reads.with(master.server().executed()));
@@ -349,11 +359,11 @@ public final class RoleMemory {
     }
 
     /**
-     * For how long this leader has run rounds while the master could not commit. Each round counts for at most
-     * {@link #ROUND_INTERVAL}.
+     * For how long this node has run rounds while the master could not commit. Each round counts for at most
+     * {@link #MAX_TIME_PER_ROUND}.
      */
     Duration activeTimeWithoutAcks() {
-        return work.activeTimeWithoutAcks;
+        return activeTimeWithoutAcks;
     }
 
     /** See {@link LargeTransaction#isInTransit}. */

@@ -41,7 +41,7 @@ import java.util.stream.Stream;
  */
 public final class SemiSyncSet {
 
-    /** A delayed leader gives up starting the replicas after this much {@link RoleMemory#activeTimeWithoutAcks}. */
+    /** After this much {@link RoleMemory#activeTimeWithoutAcks}, even a delayed leader lets the master commit alone. */
     private static final Duration REPLICA_START_TIMEOUT = Duration.ofSeconds(10);
 
     /**
@@ -360,17 +360,28 @@ public final class SemiSyncSet {
 
     /**
      * How long the master may wait for ACKs. While a delayed leader is still starting the replicas, only the master's
-     * own timeout applies. Periodic probes always use the usual timeout, so that they keep triggering rounds.
+     * own timeout applies. On periodic probes, the result is always the usual timeout. Otherwise, no round would start,
+     * and the active time would not grow.
      */
     Duration ackTimeout() {
-        boolean awaitsLeader = memory.isLeaderLate()
+        boolean awaitsLeader = memory.isLeaderDelayed()
                 && view.basis() == ClusterView.Basis.LOCKED_READS
                 && memory.activeTimeWithoutAcks().compareTo(REPLICA_START_TIMEOUT) < 0
                 && isEnough(state.semiSyncSet().stream()
                         .filter(server -> isBusy(server)
                                 || isAboutToSendAcks(server)
+                                || isConnecting(server)
                                 || (cluster.isReparenting() && view.isReachable(server))));
         return awaitsLeader ? Duration.ofMillis(ServerStatus.DAY_MILLIS) : SemiSyncReplicas.ACK_TIMEOUT;
+    }
+
+    /** Whether a receiver is making its first attempt to connect to the master. */
+    private boolean isConnecting(HostPort server) {
+        ProbeResult replica = view.get(server);
+        return isDirect(server)
+                && !replica.isConnected()
+                && replica.server().sources().stream()
+                        .anyMatch(each -> each.isStarted() && each.error().isEmpty());
     }
 
     /** Whether a replica has missed this round although it is alive, most likely because of a running operation. */

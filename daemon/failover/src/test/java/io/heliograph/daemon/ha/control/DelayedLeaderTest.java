@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -49,10 +50,16 @@ class DelayedLeaderTest {
         return cluster().roles().protection() == Protection.COMMITTING_ALONE;
     }
 
-    /** @param stall of the nodes before each tick */
+    /** @param stall how long each node stalls before each tick */
     private void tickUntil(Duration stall, BooleanSupplier condition) {
         for (int tick = 0; !condition.getAsBoolean(); tick++) {
             assertThat(tick).as("ticks; %s", cluster().roles()).isLessThan(MAX_TICKS);
+            tickTimes(stall, 1);
+        }
+    }
+
+    private void tickTimes(Duration stall, int times) {
+        for (int tick = 0; tick < times; tick++) {
             group.nodes.forEach(node -> node.nanos += stall.toNanos());
             group.tick();
         }
@@ -85,5 +92,33 @@ class DelayedLeaderTest {
         tickUntil(Duration.ofMillis(300), () -> !master().waitsForAcks());
 
         assertThat(isCommittingAlone()).isTrue();
+    }
+
+    @Test
+    void when_delayed_leaders_keep_changing_then_their_rounds_add_up_and_the_master_commits_alone() {
+        failOver(SimServer.MARIADB);
+
+        group.rejectingServers.add(replica.address());
+        turnAcksOff();
+        for (int term = 0; term < 60 && master().waitsForAcks(); term++) {
+            group.changeLeader();
+            tickTimes(Duration.ofMillis(300), 20);
+        }
+
+        assertThat(master().waitsForAcks()).isFalse();
+    }
+
+    @Test
+    void when_a_replica_is_still_connecting_after_its_delayed_start_then_the_master_does_not_commit_alone() {
+        failOver(SimServer.MARIADB);
+        turnAcksOff();
+        tickTimes(Duration.ZERO, 1);
+        replica.handshakeMillis = 1_200;
+
+        tickUntil(Duration.ofSeconds(5), () -> replica.probe().isSemiSyncReplica());
+        tickTimes(Duration.ofMillis(300), 8);
+
+        assertThat(replica.probe().sources().get(0).isReceiving()).isFalse();
+        assertThat(isCommittingAlone()).isFalse();
     }
 }

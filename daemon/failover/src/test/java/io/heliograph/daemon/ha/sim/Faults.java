@@ -325,7 +325,7 @@ final class Faults {
             each.setTruncatesAtRecovery(truncates);
             each.flushesCommits = truncates;
         });
-        // before any dead server starts, because a running process cannot lose the option with which it has truncated
+        // reset the options before dead servers start: a running process cannot lose init_rpl_role
         lasting.add(
                 0,
                 () -> victims.forEach(each -> {

@@ -183,12 +183,12 @@ final class SimConnections {
     void readPurged(SimServer server, Consumer<Outcome<GtidSet>> done) {
         Runnable timeOut =
                 () -> process.run(() -> done.accept(Outcome.failed(Outcome.State.UNREACHABLE, "no response")));
-        Runnable read = () -> inspect(server, SimServer::purged, done);
+        Runnable read = () -> process.run(() -> inspect(server, SimServer::purged, done));
         long start = sim.now();
         if (!server.listsBinaryLogs() || (server.isMariaDb() && server.isDiskFull())) {
             sim.after(QUERY_TIMEOUT_MILLIS, timeOut);
         } else if (server.isMariaDb() && server.waitingCommits() > 1) {
-            // measured on 10.11, with 16 writers and round trips of 200 ms: the read takes 0.2 to 0.6 s
+            // the read waits only for earlier commits (measured on 10.11, with 16 writers and round trips of 200 ms)
             sim.await(0, () -> !server.hasCommitWaitingSince(start), start + QUERY_TIMEOUT_MILLIS, read, timeOut);
         } else {
             read.run();

@@ -262,6 +262,9 @@ public final class SimServer {
     /** Whether another replica has its host, so that a master cannot tell their dump threads apart. */
     boolean sharesHost;
 
+    /** How long its receiver needs to log in to its source. */
+    public long handshakeMillis;
+
     boolean flushesCommits = true;
     boolean truncatesAtRecovery;
 
@@ -597,7 +600,7 @@ public final class SimServer {
             }
             return;
         }
-        if (receiver == Receiver.CONNECTING && now >= nextConnect) {
+        if (receiver == Receiver.CONNECTING && now >= nextConnect + handshakeMillis) {
             connect(from);
         }
         if (receiver == Receiver.CONNECTED) {

@@ -196,7 +196,7 @@ public final class FailoverPlan {
         GtidSet lost = situation.isMasterStillWriting()
                 ? GtidSet.NONE
                 : seenTransactions(candidate).subtract(promoted.retrieved());
-        if (Durability.wasWritableAfterLoss(cluster)) {
+        if (Durability.wasWritableAfterLoss(cluster) || hasMisleadingGtids(candidate)) {
             return new Loss(Loss.Kind.UNKNOWN, null, lost, caveats(candidate));
         } else if (isProvenBySemiSyncSet() || (isMasterIntactAndReadOnly() && lost.isEmpty())) {
             return new Loss(Loss.Kind.NONE, 0L, lost, caveats(candidate));
@@ -538,6 +538,20 @@ public final class FailoverPlan {
     }
 
     // ---- the size of the loss
+
+    /**
+     * Whether a candidate can lack writes although its position includes their GTIDs. Every divergence can cause that,
+     * except for the candidate's own errant writes.
+     */
+    public boolean hasMisleadingGtids(HostPort candidate) {
+        if (!(Divergence.of(cluster, view).verdictOf(candidate) instanceof Verdict.Diverged diverged)) {
+            return false;
+        }
+        GtidSet errant = GtidSet.parse(diverged.gtids());
+        return diverged.hasUnknownData()
+                || diverged.cause() == Verdict.Cause.SKIPPED_TRANSACTIONS
+                || !errant.of(at(candidate).server().id()).contains(errant);
+    }
 
     /** The status of the server whose transactions the candidate will have when it is promoted. */
     private ServerStatus expectedStatus(HostPort candidate) {

@@ -86,6 +86,7 @@ final class LossReport {
         }
         return TimelineText.lostWithoutFence(round.loss()
                 .millis(round.at(candidate).server().withoutRelayLog())
+                .filter(unused -> !plan.hasMisleadingGtids(candidate))
                 .map(DataLoss::seconds)
                 .orElse(null));
     }

@@ -250,9 +250,13 @@ public final class Verdicts {
                                 .allTransactions()
                                 .unusedBy(divergence.idOf(old)));
         // Only a forced failover promotes a diverged server. Elsewhere, its errant GTIDs stand for other transactions.
+        // It will also reuse the GTIDs of any transactions of its own that it has lost.
         ServerState promoted = cluster.roles().of(candidate);
+        ServerStatus status = view.get(candidate).server();
         GtidSet ambiguous = promoted.isDiverged()
-                ? Divergence.suspectOn(promoted, view.get(candidate).server())
+                ? Divergence.suspectOn(promoted, status)
+                        .union(status.ownMissingFrom(
+                                GtidSet.parse(promoted.identity().acceptedGtids())))
                 : GtidSet.NONE;
         RoleState next = withIds(state, view, divergence);
         for (HostPort server : view.servers().keySet()) {

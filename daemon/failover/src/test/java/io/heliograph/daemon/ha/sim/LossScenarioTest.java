@@ -6,7 +6,9 @@ import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.ha.explain.Commands;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.fsm.MasterChange;
 import java.util.stream.Stream;
@@ -366,5 +368,50 @@ class LossScenarioTest extends Scenario {
         sim.run(3_000);
 
         assertThat(sim.log.state().history().all()).allMatch(change -> change.loss() == null);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_a_forced_candidate_has_the_gtids_of_the_master_for_other_writes_then_the_loss_has_no_bound(
+            boolean refusesConnections) {
+        start(Setup.asynchronous(MYSQL, 2));
+        db2.restartWithIdOf(db1);
+        sim.run(15_000);
+        db1.kill();
+        heliograph("failover orders --candidate db2:3306 --force");
+        expectMaster(db2);
+        sim.run(8_000);
+        if (refusesConnections) {
+            db2.kill();
+        } else {
+            db2.powerOff();
+        }
+        db1.restart(true);
+        sim.run(5_000);
+
+        heliograph("failover orders --candidate db1:3306 --force");
+        expectMaster(db1);
+
+        assertThat(steps(Step.Type.DATA_LOSS))
+                .contains(refusesConnections ? TimelineText.LOST_UNKNOWN_PERIOD : TimelineText.lostWithoutFence(null));
+    }
+
+    @Test
+    void when_a_forced_candidate_has_lost_its_own_writes_then_their_gtids_are_suspect_on_absent_servers() {
+        startWithDb2AsMaster(Setup.asynchronous(MARIADB, 3));
+        GtidSet lastWrite = db2.status().allTransactions().of(db1.id()).lastOfEachOrigin();
+        db1.truncate(3);
+        db1.restart(true);
+        sim.expect("db1 has diverged", 15_000, () -> stateOf(db1).isDiverged());
+        last.kill();
+        db2.kill();
+        sim.run(5_000);
+
+        heliograph("failover orders --candidate db1:3306 --force");
+        expectMaster(db1);
+
+        assertThat(lastWrite.size()).isOne();
+        assertThat(GtidSet.parse(stateOf(last).verdict().gtids()).contains(lastWrite))
+                .isTrue();
     }
 }

@@ -367,6 +367,13 @@ public final class Divergence {
     private boolean hasIdOfMaster(HostPort server) {
         ServerStatus status = view.get(server).server();
         String masterId = idOf(master);
+        if (masterId.isEmpty() && master.equals(view.get(server).source())) {
+            // a restored group has never seen a dead master, but its replicas remember its id
+            masterId = status.sources().stream()
+                    .map(ServerStatus.Source::id)
+                    .findFirst()
+                    .orElse("");
+        }
         // a server without a source may be new and empty, or be the master itself at another address
         boolean isOtherServer = !status.sources().isEmpty()
                 || (hasLiveMaster && !status.executed().isEmpty() && !status.isSameRun(masterStatus));

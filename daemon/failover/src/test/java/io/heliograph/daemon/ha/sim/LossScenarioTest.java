@@ -414,4 +414,20 @@ class LossScenarioTest extends Scenario {
         assertThat(GtidSet.parse(stateOf(last).verdict().gtids()).contains(lastWrite))
                 .isTrue();
     }
+
+    @Test
+    void when_a_restored_group_forces_a_replica_with_the_id_of_its_dead_master_then_that_master_is_diverged() {
+        start(Setup.asynchronous(MARIADB, 2));
+        byte[] backup = sim.log.backup();
+        db2.restartWithIdOf(db1);
+        sim.run(3_000);
+        db1.kill();
+        sim.operator.restore(backup);
+        sim.run(8_000);
+
+        heliograph("failover orders --candidate db2:3306 --force");
+        expectMaster(db2);
+
+        assertThat(stateOf(db1).verdict().hasUnknownData()).isTrue();
+    }
 }

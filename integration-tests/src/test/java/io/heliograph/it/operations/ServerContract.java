@@ -56,7 +56,20 @@ abstract class ServerContract {
 
     void succeed(int server, Operation<Boolean> operation) {
         assertThat(run(server, operation)).isEqualTo(Outcome.ok(true));
+        if (operation instanceof Operation.ConfigureReplica) {
+            awaitEndOfHandshake(server);
+        }
         assertThat(run(server, operation)).as("the repetition").isEqualTo(Outcome.ok(true));
+    }
+
+    /**
+     * A MariaDB 10.11 receiver that is stopped during its handshake can still request the binary log, without GTIDs. We
+     * have seen its master serve no later connection of that replica, until semi-sync was turned off.
+     */
+    private void awaitEndOfHandshake(int replica) {
+        servers.eventually(() -> assertThat(servers.read(replica).sources())
+                .noneMatch(each ->
+                        each.isStarted() && !each.isReceiving() && each.error().isEmpty()));
     }
 
     void awaitResult(CompletableFuture<Boolean> commit, boolean isAcknowledged) {

@@ -1,9 +1,12 @@
 package io.heliograph.daemon.ha.runtime;
 
+import static java.util.function.Predicate.not;
+
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.ErrantPreview;
 import io.heliograph.daemon.db.GtidSet;
@@ -34,6 +37,7 @@ import io.heliograph.daemon.ha.reparent.Attempt;
 import io.heliograph.daemon.ha.reparent.Preflight;
 import io.heliograph.daemon.ha.roles.ErrantRepair;
 import io.heliograph.daemon.ha.roles.SetupCheck;
+import io.heliograph.daemon.ha.topology.AckSenders;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
@@ -57,6 +61,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -518,7 +523,8 @@ public final class ReparentPlanner {
             }
             pause(SERVER_POLL_INTERVAL);
         }
-        if (isFirst) {
+        boolean hasOtherSenders = !isFirst && !isPaused && awaitNewAckSenders(cluster, view(planned, servers), end);
+        if (isFirst || hasOtherSenders) {
             awaitReadiness(cluster.alias(), end);
         }
         List<String> changes = new ArrayList<>(done.serverChanges());
@@ -569,6 +575,37 @@ public final class ReparentPlanner {
                         .isPresent()) {
             pause(LOCAL_POLL_INTERVAL);
         }
+    }
+
+    /**
+     * If the committed settings want ACKs from other replicas, waits until the semi-sync set has followed. Otherwise,
+     * the response would show the readiness of the former settings.
+     *
+     * @param before the cluster with its former settings
+     * @return whether the wanted replicas have changed
+     */
+    private boolean awaitNewAckSenders(RegisteredCluster before, ClusterView view, long end) {
+        Function<RegisteredCluster, Set<HostPort>> wanted =
+                cluster -> AckSenders.of(cluster, view, System.currentTimeMillis()).wanted().stream()
+                        .filter(view::isReachable)
+                        .collect(Collectors.toSet());
+        Predicate<RegisteredCluster> hasFollowed = cluster -> wanted.apply(cluster)
+                .equals(cluster.roles().all(ServerState::isInSemiSyncSet).stream()
+                        .filter(view::isReachable)
+                        .collect(Collectors.toSet()));
+        // the view is of no use after a change of master
+        Supplier<Optional<RegisteredCluster>> current = () -> state.get()
+                .clusters()
+                .get(before.alias())
+                .filter(cluster -> cluster.policy().isLossless()
+                        && cluster.master().address().equals(before.master().address()));
+        if (current.get().map(wanted).filter(not(wanted.apply(before)::equals)).isEmpty()) {
+            return false;
+        }
+        while (System.nanoTime() < end && !current.get().map(hasFollowed::test).orElse(true)) {
+            pause(LOCAL_POLL_INTERVAL);
+        }
+        return true;
     }
 
     /** Waits until a semi-sync cluster is protected, and this node has probed every server since the call. */

@@ -1,0 +1,53 @@
+package io.heliograph.it.e2e;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.heliograph.daemon.ha.explain.ReadinessText;
+import io.heliograph.it.daemon.CliResult;
+import io.heliograph.it.daemon.HeliographGroup;
+import io.heliograph.it.daemon.SharedGroup;
+import io.heliograph.it.e2e.RelayedServers.Product;
+import java.sql.SQLException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The operator changes {@code --acks-from}. Server 1 is the master, and server 2 is in the same data centre. */
+@Tag("ha")
+class AckSendersIT {
+
+    @RegisterExtension
+    static final SharedGroup NODES =
+            new SharedGroup(() -> HeliographGroup.builder().topology(RelayedServers.topology()));
+
+    @Test
+    void when_the_choice_of_acks_changes_then_the_command_prints_the_readiness_of_the_new_choice() throws Exception {
+        String warning = ReadinessText.dataCentreFailure("dc1");
+        try (RelayedServers servers = new RelayedServers(Product.MARIADB)) {
+            servers.start(4);
+            heliograph("cluster add orders %s@dc1 --server %s@dc1 --server %s@dc2 --server %s@dc3"
+                    .formatted(servers.addresses().toArray()));
+            heliograph("cluster configure orders --auto-failover --acks-from other-data-centre");
+
+            assertThat(heliograph("cluster configure orders --acks-from any"))
+                    .contains("failover readiness: ready", warning);
+            assertThat(neighbourSendsAcks(servers)).isTrue();
+
+            assertThat(heliograph("cluster configure orders --acks-from other-data-centre"))
+                    .contains("failover readiness: ready")
+                    .doesNotContain(warning);
+            assertThat(neighbourSendsAcks(servers)).isFalse();
+        }
+    }
+
+    private static boolean neighbourSendsAcks(RelayedServers servers) throws SQLException {
+        return servers.query(2, "select @@rpl_semi_sync_slave_enabled + 0").equals("1");
+    }
+
+    private static String heliograph(String command) {
+        HeliographGroup group = NODES.get();
+        CliResult result = group.cli((command + " -e " + group.awaitLeader().httpUri()).split(" ", -1));
+        assertThat(result.exitCode()).as("%s", result).isZero();
+        return result.stdout();
+    }
+}

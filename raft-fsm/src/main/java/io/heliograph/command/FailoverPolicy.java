@@ -80,6 +80,11 @@ public record FailoverPolicy(
             }
             return isLossless && sincePreviousMillis >= HOUR_MILLIS ? SHORT_COOLDOWN_MILLIS : HOUR_MILLIS;
         }
+
+        /** Whether a cooldown of this length is the longer default of {@link #cooldownAfterFailoverMillis}. */
+        public boolean isLongDefaultCooldown(long millis) {
+            return cooldownMillis == null && millis == HOUR_MILLIS;
+        }
     }
 
     public FailoverPolicy {

@@ -282,8 +282,8 @@ public record ClusterOptions(
         if ((isSameDcOnly || policy.acksFrom() == AcksFrom.OTHER_DATA_CENTRE) && !undeclared.isEmpty()) {
             throw new IllegalArgumentException((isSameDcOnly ? "--same-dc-only" : "--acks-from other-data-centre")
                     + " needs the data centre of every server, but none is declared for "
-                    + String.join(", ", undeclared) + "; add, for example, --server " + undeclared.get(0)
-                    + "@dc1");
+                    + String.join(", ", undeclared) + "; add --server " + undeclared.get(0)
+                    + "@DC, where DC is that server's data centre");
         }
         return new Placement(merged, serverList("prefer", prefer, current.preferred(), servers), isSameDcOnly);
     }

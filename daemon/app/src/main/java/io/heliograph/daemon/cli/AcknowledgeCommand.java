@@ -28,7 +28,7 @@ final class AcknowledgeCommand extends WriteCommand {
     String summary(JsonNode response) {
         return summary(
                 response,
-                "acknowledged: " + alias + " has no cooldown, and no further problem to acknowledge",
+                "ended any cooldown of " + alias + ", and acknowledged its problems",
                 alias + " is not in cooldown");
     }
 }

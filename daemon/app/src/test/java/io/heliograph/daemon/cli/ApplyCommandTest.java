@@ -608,6 +608,9 @@ class ApplyCommandTest {
 
         assertThat(apply("orders: {" + settings + "}", "--dry-run").out())
                 .contains("each commit: from db1:3306 in dc1 to the nearest of db2:3306 in dc2, db3:3306");
+        assertThat(apply("orders: {servers: [db1:3306, db2:3306], auto-failover: true}", "--dry-run")
+                        .out())
+                .contains("each commit: from db1:3306 to db2:3306");
         assertThat(apply("orders: {" + settings + ", max-data-loss: 5s}", "--dry-run")
                         .out())
                 .contains("would be changed")

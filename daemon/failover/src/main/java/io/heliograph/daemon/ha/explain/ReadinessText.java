@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.explain;
 
+import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.FailoverRestrictions.CooldownCause;
 import io.heliograph.command.FailoverRestrictions.Pause;
@@ -35,7 +36,12 @@ public final class ReadinessText {
 
     /** Follows {@link #semiSyncReplicaUnknown}. */
     public static final String MAY_VANISH =
-            ". If the master does not hear from it either, this blocker normally ends by itself within a minute";
+            ". If the master does not hear from it either, this blocker normally ends by itself within a minute."
+                    + " That can take 15 minutes if several replicas connect to the master from one address";
+
+    /** Follows the cause of a cooldown. */
+    public static final String LONG_COOLDOWN =
+            ". The cooldown lasts an hour if a failover was the second within an hour, or could lose writes";
 
     private ReadinessText() {}
 
@@ -58,10 +64,14 @@ public final class ReadinessText {
         return "the master, " + master + ", is in maintenance " + terms(maintenance);
     }
 
-    public static String cooldown(FailoverRestrictions restrictions) {
+    public static String cooldown(FailoverRestrictions restrictions, FailoverPolicy.Timing timing) {
         CooldownCause cause = restrictions.cooldownCause();
+        boolean isLongByDefault = cause != null
+                && cause.abortedBy() == null
+                && timing.isLongDefaultCooldown(restrictions.cooldownUntil() - restrictions.lastFailoverAt());
         return "automatic failover is in cooldown " + Blocker.until(restrictions.cooldownUntil())
-                + (cause == null ? "" : ", because " + describe(cause));
+                + (cause == null ? "" : ", because " + describe(cause))
+                + (isLongByDefault ? LONG_COOLDOWN : "");
     }
 
     private static String describe(CooldownCause cause) {

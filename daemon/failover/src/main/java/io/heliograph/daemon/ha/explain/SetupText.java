@@ -22,8 +22,10 @@ public final class SetupText {
 
     public static final String CHOOSE_ACKS =
             "several servers share a data centre, so choose which replicas send semi-sync ACKs."
-                    + " With --acks-from other-data-centre, each commit waits for a round trip to another data centre."
-                    + " With --acks-from any, there is no automatic failover when the master's data centre is lost";
+                    + " With --acks-from other-data-centre, automatic failover covers the loss of the master's data centre,"
+                    + " but each commit waits for a round trip to another data centre."
+                    + " With --acks-from any, commits wait only for the nearest replica,"
+                    + " but there is no automatic failover when the master's data centre is lost";
 
     private SetupText() {}
 
@@ -37,12 +39,13 @@ public final class SetupText {
                 + (placement.dataCentres().containsKey(server)
                         ? " in " + placement.dataCentres().get(server)
                         : "");
-        return "semi-sync adds a round trip to each commit: from " + located.apply(master) + " to the "
-                + (requiredAcks > 1 ? requiredAcks + " " : "") + "nearest of "
-                + servers.stream()
-                        .filter(server -> !server.equals(master))
-                        .map(located)
-                        .collect(Collectors.joining(", "));
+        List<String> senders = servers.stream()
+                .filter(server -> !server.equals(master))
+                .map(located)
+                .toList();
+        String nearest = "the " + (requiredAcks > 1 ? requiredAcks + " " : "") + "nearest of ";
+        return "semi-sync adds a round trip to each commit: from " + located.apply(master) + " to "
+                + (senders.size() > requiredAcks ? nearest : "") + String.join(", ", senders);
     }
 
     /**

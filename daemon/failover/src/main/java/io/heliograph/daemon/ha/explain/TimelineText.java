@@ -94,7 +94,7 @@ public final class TimelineText {
             HostPort candidate, String count, HostPort master, GtidSet lost, boolean lackAcks) {
         return candidate + " lacks at least " + count + " of " + master + ": " + lost
                 + (lackAcks
-                        ? ". They got no semi-sync ACK"
+                        ? ". Such commits got no semi-sync ACK, so normally no application saw them succeed"
                         : ". If a server still has them, save them before it is rebuilt");
     }
 

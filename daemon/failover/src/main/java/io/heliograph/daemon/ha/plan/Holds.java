@@ -59,7 +59,7 @@ public final class Holds {
             blockers.add(new Blocker(
                     Blocker.Kind.COOLDOWN,
                     null,
-                    ReadinessText.cooldown(restrictions),
+                    ReadinessText.cooldown(restrictions, cluster.policy().timing()),
                     Advice.endCooldown(cluster.alias())));
         }
         return blockers;

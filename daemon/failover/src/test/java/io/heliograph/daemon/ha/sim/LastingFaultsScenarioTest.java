@@ -18,6 +18,7 @@ import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Warning;
+import io.heliograph.daemon.ha.plan.Holds;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -568,6 +569,7 @@ class LastingFaultsScenarioTest extends Scenario {
         sim.applications.isIdle = false;
         expectMaster(db2, 5_000);
         assertThat(cooldownMinutes()).isEqualTo(isLossless ? 5 : 60);
+        assertThat(cooldownMessage().endsWith(ReadinessText.LONG_COOLDOWN)).isEqualTo(!isLossless);
 
         db1.restart(true);
         sim.expect("semi-sync is back", 15_000, () -> db2.waitsForAcks() && db1.isAcknowledging());
@@ -604,5 +606,12 @@ class LastingFaultsScenarioTest extends Scenario {
         expectMaster(last);
 
         assertThat(cooldownMinutes()).isEqualTo(60);
+        assertThat(cooldownMessage()).endsWith(ReadinessText.LONG_COOLDOWN);
+    }
+
+    private String cooldownMessage() {
+        return Holds.blockersOfReplacingMaster(sim.cluster(), sim.leader().wallMillis())
+                .get(0)
+                .message();
     }
 }

@@ -81,7 +81,7 @@ public record FailoverPolicy(
             return isLossless && sincePreviousMillis >= HOUR_MILLIS ? SHORT_COOLDOWN_MILLIS : HOUR_MILLIS;
         }
 
-        /** Whether a cooldown of this length is the longer default of {@link #cooldownAfterFailoverMillis}. */
+        /** Whether a cooldown of this many milliseconds is the hour that a failover gets without {@code --cooldown}. */
         public boolean isLongDefaultCooldown(long millis) {
             return cooldownMillis == null && millis == HOUR_MILLIS;
         }

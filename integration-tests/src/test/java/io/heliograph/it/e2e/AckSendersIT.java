@@ -1,13 +1,16 @@
 package io.heliograph.it.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.SharedGroup;
 import io.heliograph.it.e2e.RelayedServers.Product;
+import io.heliograph.testing.Patience;
 import java.sql.SQLException;
+import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -15,6 +18,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The operator changes {@code --acks-from}. Server 1 is the master, and server 2 is in the same data centre. */
 @Tag("ha")
 class AckSendersIT {
+
+    private static final Duration SETUP_TIMEOUT = Duration.ofSeconds(20);
 
     @RegisterExtension
     static final SharedGroup NODES =
@@ -31,12 +36,18 @@ class AckSendersIT {
 
             assertThat(heliograph("cluster configure orders --acks-from any"))
                     .contains("failover readiness: ready", warning);
-            assertThat(neighbourSendsAcks(servers)).isTrue();
+            await("the neighbour's ACKs").atMost(Patience.seconds(30)).until(() -> neighbourSendsAcks(servers));
 
             assertThat(heliograph("cluster configure orders --acks-from other-data-centre"))
                     .contains("failover readiness: ready")
                     .doesNotContain(warning);
             assertThat(neighbourSendsAcks(servers)).isFalse();
+
+            // a stopped replica never enters the set, so the command must not wait for it
+            servers.run(2, "stop slave");
+            long started = System.nanoTime();
+            heliograph("cluster configure orders --acks-from any");
+            assertThat(Duration.ofNanos(System.nanoTime() - started)).isLessThan(SETUP_TIMEOUT);
         }
     }
 

@@ -28,7 +28,7 @@ final class AcknowledgeCommand extends WriteCommand {
     String summary(JsonNode response) {
         return summary(
                 response,
-                "ended any cooldown of " + alias + ", and acknowledged its problems",
+                alias + " is now free of a cooldown, and of the problems publish-rejected and lost-writes",
                 alias + " is not in cooldown");
     }
 }

@@ -37,11 +37,11 @@ public final class ReadinessText {
     /** Follows {@link #semiSyncReplicaUnknown}. */
     public static final String MAY_VANISH =
             ". If the master does not hear from it either, this blocker normally ends by itself within a minute."
-                    + " That can take 15 minutes if several replicas connect to the master from one address";
+                    + " If several replicas connect to the master from one address, the blocker can last 15 minutes";
 
     /** Follows the cause of a cooldown. */
     public static final String LONG_COOLDOWN =
-            ". The cooldown lasts an hour if a failover was the second within an hour, or could lose writes";
+            ". The cooldown lasts a full hour, because that failover was either not lossless or the second within an hour";
 
     private ReadinessText() {}
 
@@ -66,12 +66,12 @@ public final class ReadinessText {
 
     public static String cooldown(FailoverRestrictions restrictions, FailoverPolicy.Timing timing) {
         CooldownCause cause = restrictions.cooldownCause();
-        boolean isLongByDefault = cause != null
+        boolean isLongDefault = cause != null
                 && cause.abortedBy() == null
                 && timing.isLongDefaultCooldown(restrictions.cooldownUntil() - restrictions.lastFailoverAt());
         return "automatic failover is in cooldown " + Blocker.until(restrictions.cooldownUntil())
                 + (cause == null ? "" : ", because " + describe(cause))
-                + (isLongByDefault ? LONG_COOLDOWN : "");
+                + (isLongDefault ? LONG_COOLDOWN : "");
     }
 
     private static String describe(CooldownCause cause) {

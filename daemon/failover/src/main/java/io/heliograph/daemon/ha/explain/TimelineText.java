@@ -91,9 +91,9 @@ public final class TimelineText {
     }
 
     public static String lostTransactions(
-            HostPort candidate, String count, HostPort master, GtidSet lost, boolean lackAcks) {
+            HostPort candidate, String count, HostPort master, GtidSet lost, boolean seemUnacknowledged) {
         return candidate + " lacks at least " + count + " of " + master + ": " + lost
-                + (lackAcks
+                + (seemUnacknowledged
                         ? ". Such commits got no semi-sync ACK, so normally no application saw them succeed"
                         : ". If a server still has them, save them before it is rebuilt");
     }

@@ -64,10 +64,13 @@ final class LossReport {
         if (loss.isUnknown() && (isReadOnly || round.reparent().semiSync().requiredAcks() > 0)) {
             parts.add(TimelineText.LOSS_UNKNOWN);
         }
+        boolean isPossiblyAcknowledged = !plan.resumesMaster()
+                && Publication.of(round, candidate).of(master).hasUnreviewedLoss();
         if (!lost.isEmpty()) {
-            parts.add(TimelineText.lostTransactions(candidate, lost.sizeText(), master, lost, loss.isNone()));
+            parts.add(TimelineText.lostTransactions(
+                    candidate, lost.sizeText(), master, lost, loss.isNone() && !isPossiblyAcknowledged));
         }
-        if (!plan.resumesMaster() && Publication.of(round, candidate).of(master).hasUnreviewedLoss()) {
+        if (isPossiblyAcknowledged) {
             parts.add(TimelineText.finding(LossFinding.POSSIBLY_ACKNOWLEDGED));
         }
         if (!loss.isNone() && !isReadOnly) {

@@ -1,12 +1,9 @@
 package io.heliograph.daemon.ha.runtime;
 
-import static java.util.function.Predicate.not;
-
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
-import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.CopyFacts;
 import io.heliograph.daemon.db.ErrantPreview;
 import io.heliograph.daemon.db.GtidSet;
@@ -36,6 +33,7 @@ import io.heliograph.daemon.ha.rebuild.RebuildCheck;
 import io.heliograph.daemon.ha.reparent.Attempt;
 import io.heliograph.daemon.ha.reparent.Preflight;
 import io.heliograph.daemon.ha.roles.ErrantRepair;
+import io.heliograph.daemon.ha.roles.SemiSyncSet;
 import io.heliograph.daemon.ha.roles.SetupCheck;
 import io.heliograph.daemon.ha.topology.AckSenders;
 import io.heliograph.daemon.ha.topology.Replicas;
@@ -61,7 +59,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -523,9 +520,10 @@ public final class ReparentPlanner {
             }
             pause(SERVER_POLL_INTERVAL);
         }
-        boolean hasOtherSenders = !isFirst && !isPaused && awaitNewAckSenders(cluster, view(planned, servers), end);
-        if (isFirst || hasOtherSenders) {
+        if (isFirst) {
             awaitReadiness(cluster.alias(), end);
+        } else if (!isPaused) {
+            awaitNewAckSenders(cluster, view(planned, servers), end);
         }
         List<String> changes = new ArrayList<>(done.serverChanges());
         List<String> warnings = new ArrayList<>(check.warnings());
@@ -564,48 +562,47 @@ public final class ReparentPlanner {
         return missing;
     }
 
-    /** Waits while the leader is enabling semi-sync. The log shows that, so no server is queried. */
+    /** Waits while the leader is enabling semi-sync. */
     private void awaitProtection(String alias, long end) {
-        while (System.nanoTime() < end
-                && state.get()
-                        .clusters()
-                        .get(alias)
-                        .filter(cluster -> cluster.policy().isLossless()
-                                && !cluster.roles().isProtected())
-                        .isPresent()) {
-            pause(LOCAL_POLL_INTERVAL);
-        }
+        waitWhile(
+                alias,
+                end,
+                cluster -> cluster.policy().isLossless() && !cluster.roles().isProtected());
     }
 
     /**
-     * If the committed settings want ACKs from other replicas, waits until the semi-sync set has followed. Otherwise,
-     * the response would show the readiness of the former settings.
+     * Waits for the replicas that the committed settings move into or out of the semi-sync set. Otherwise, the response
+     * would show the readiness of the former settings. A replica that does not work is not awaited.
      *
      * @param before the cluster with its former settings
-     * @return whether the wanted replicas have changed
      */
-    private boolean awaitNewAckSenders(RegisteredCluster before, ClusterView view, long end) {
-        Function<RegisteredCluster, Set<HostPort>> wanted =
-                cluster -> AckSenders.of(cluster, view, System.currentTimeMillis()).wanted().stream()
-                        .filter(view::isReachable)
-                        .collect(Collectors.toSet());
-        Predicate<RegisteredCluster> hasFollowed = cluster -> wanted.apply(cluster)
-                .equals(cluster.roles().all(ServerState::isInSemiSyncSet).stream()
-                        .filter(view::isReachable)
-                        .collect(Collectors.toSet()));
-        // the view is of no use after a change of master
-        Supplier<Optional<RegisteredCluster>> current = () -> state.get()
-                .clusters()
-                .get(before.alias())
-                .filter(cluster -> cluster.policy().isLossless()
-                        && cluster.master().address().equals(before.master().address()));
-        if (current.get().map(wanted).filter(not(wanted.apply(before)::equals)).isEmpty()) {
-            return false;
+    private void awaitNewAckSenders(RegisteredCluster before, ClusterView view, long end) {
+        String alias = before.alias();
+        RegisteredCluster after = state.get().clusters().get(alias).orElse(null);
+        if (after == null || !after.policy().isLossless()) {
+            return;
         }
-        while (System.nanoTime() < end && !current.get().map(hasFollowed::test).orElse(true)) {
+        long millis = System.currentTimeMillis();
+        List<HostPort> wantedBefore = AckSenders.of(before, view, millis).wanted();
+        List<HostPort> wanted = AckSenders.of(after, view, millis).wanted();
+        List<HostPort> moving = after.servers().stream()
+                .filter(server -> wanted.contains(server) != wantedBefore.contains(server))
+                .filter(server -> view.get(server).server().isReplicating()
+                        && SemiSyncSet.isAdmissible(after.roles().of(server), view.get(server)))
+                .toList();
+        if (!moving.isEmpty()) {
+            waitWhile(alias, end, cluster -> moving.stream()
+                    .anyMatch(server -> cluster.roles().of(server).isInSemiSyncSet() != wanted.contains(server)));
+            awaitReadiness(alias, end);
+        }
+    }
+
+    /** Polls the replicated state, and queries no server. Also returns if the cluster is removed. */
+    private void waitWhile(String alias, long end, Predicate<RegisteredCluster> condition) {
+        while (System.nanoTime() < end
+                && state.get().clusters().get(alias).filter(condition).isPresent()) {
             pause(LOCAL_POLL_INTERVAL);
         }
-        return true;
     }
 
     /** Waits until a semi-sync cluster is protected, and this node has probed every server since the call. */

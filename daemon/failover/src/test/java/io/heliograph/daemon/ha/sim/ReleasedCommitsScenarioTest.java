@@ -119,7 +119,9 @@ class ReleasedCommitsScenarioTest extends Scenario {
         db1.powerOff();
         expectFailover();
 
-        assertThat(steps(Step.Type.DATA_LOSS)).contains("possibly acknowledged");
+        assertThat(steps(Step.Type.DATA_LOSS))
+                .contains("lacks at least", "possibly acknowledged")
+                .doesNotContain("no application saw");
         awaitText(Condition.LOST_WRITES, 5_000);
     }
 

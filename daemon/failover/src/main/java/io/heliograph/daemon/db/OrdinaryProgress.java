@@ -45,6 +45,7 @@ public final class OrdinaryProgress {
                         && hasSameSettings(before, now, master)
                         && hasOnlyGained(before.position(), now.position(), master)
                         && hasOnlyGained(before.history(), now.history(), master)
+                        && !hasReusedSequenceNumbers(before.history(), now.history(), master)
                         && (now.sources().isEmpty() || explainsReplication(before, now, master)));
     }
 
@@ -93,6 +94,16 @@ public final class OrdinaryProgress {
                         && now.contains(before)
                         && !before.of(master.id()).isEmpty()
                         && ofOthers(now, master).equals(ofOthers(before, master)));
+    }
+
+    /**
+     * Whether a MariaDB history has gained transactions of the master with sequence numbers that another origin had
+     * reached already. That changes the result of {@link ServerStatus#certainPartOf}.
+     */
+    private static boolean hasReusedSequenceNumbers(GtidSet before, GtidSet now, ServerStatus master) {
+        GtidSet others = now.equals(before) ? GtidSet.NONE : ofOthers(before, master);
+        return !others.isEmpty()
+                && !others.afterNewestOf(before.of(master.id())).equals(others.afterNewestOf(now.of(master.id())));
     }
 
     private static GtidSet ofOthers(GtidSet gtids, ServerStatus master) {

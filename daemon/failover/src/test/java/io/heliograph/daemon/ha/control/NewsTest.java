@@ -77,6 +77,21 @@ class NewsTest {
         assertThat(afterWritingFor(6)).isNotEqualTo(before);
     }
 
+    /** Each reused sequence number changes which of the errant transactions certainly exist. */
+    @Test
+    void when_the_master_reuses_the_sequence_numbers_of_errant_writes_then_that_is_news_until_it_has_passed_them() {
+        start(SimServer.MARIADB);
+        for (int i = 0; i < 200; i++) {
+            assertThat(replica().writeAsAdmin(transaction -> {})).isTrue();
+        }
+
+        News.Version reusing = afterWritingFor(8);
+        assertThat(afterWritingFor(8)).isNotEqualTo(reusing);
+
+        News.Version passed = afterWritingFor(16);
+        assertThat(afterWritingFor(8)).isEqualTo(passed);
+    }
+
     @Test
     void when_a_receiver_stalls_then_that_is_news() {
         News.Version before = start(SimServer.NEWER_MYSQL);

@@ -33,6 +33,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,6 +53,8 @@ public final class Notifier implements AutoCloseable {
 
     private static final Duration PAUSE_WHILE_SENDING = Duration.ofMillis(20);
     private static final Duration COPY_TIMEOUT = Duration.ofSeconds(30);
+    /** Short, because a silent member delays a new leader's first events by this time. */
+    private static final Duration COLLECT_TIMEOUT = Duration.ofSeconds(3);
     /** A leader does not take up older master changes, for example when a group gets its first receiver. */
     private static final Duration MAX_EVENT_AGE = Duration.ofHours(1);
     /** Limits the memory that a receiver costs while it is down. */
@@ -131,12 +134,15 @@ public final class Notifier implements AutoCloseable {
     }
 
     /**
-     * Sends what is due, or follows the leader's progress. Waits for the Raft log or the leader, but never for a
+     * Sends what is due, or follows the leader's progress. Waits for the Raft log or other members, but never for a
      * receiver.
      *
      * @return the pause before the next call
      */
     public Duration round(Supplier<Health> health, WriteService writes) {
+        if (progress.isEmpty() && !outboxes.isEmpty() && log.status().isLeader()) {
+            collectReportedSubjects();
+        }
         if (!log.status().isLeader()) {
             follow(health);
             return PAUSE;
@@ -195,6 +201,23 @@ public final class Notifier implements AutoCloseable {
             Map<String, Progress> copy =
                     response.exceptionally(failure -> Map.of()).join();
             progress = copy.isEmpty() ? progress : copy;
+        }
+    }
+
+    /**
+     * A node that leads right after its start has copied no progress. The other members still know for which subjects a
+     * recovery is due. Their copies can be old, so the current condition of each such subject is sent again.
+     */
+    private void collectReportedSubjects() {
+        List<Map<String, Progress>> copies =
+                progressQuery.broadcast(new Empty(), COLLECT_TIMEOUT).join().values().stream()
+                        .flatMap(Optional::stream)
+                        .toList();
+        for (Outbox outbox : outboxes) {
+            copies.stream()
+                    .flatMap(copy -> Stream.ofNullable(copy.get(outbox.receiver.name())))
+                    .flatMap(known -> known.reported().stream())
+                    .forEach(each -> outbox.reported.put(each.subject(), Outbox.UNKNOWN));
         }
     }
 

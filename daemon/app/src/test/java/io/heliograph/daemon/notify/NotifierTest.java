@@ -551,6 +551,30 @@ class NotifierTest {
     }
 
     @Test
+    void when_a_restarted_node_leads_at_once_then_it_resolves_the_conditions_that_the_last_leader_has_sent()
+            throws Exception {
+        try (TestNode restarted = new TestNode("dc2", Map.of("dc1", FreePorts.next(), "dc2", FreePorts.next()))) {
+            FakeLog.connect(node.log, restarted.log);
+            conditions = Map.of("lasts", DEAD, "ends", DEAD);
+            rounds(15);
+            assertThat(received).containsExactlyInAnyOrder("lasts dead-master", "ends dead-master");
+
+            node.log.becomeFollower("dc2");
+            restarted.log.becomeLeader();
+            conditions = Map.of("lasts", DEAD);
+            List<String> texts = new ArrayList<>();
+            Notifier next = notifier(restarted, recording("url", false, texts));
+            for (int i = 0; i < 30; i++) {
+                clock.advance(next.round(() -> Health.of(List.of(), clusters()), restarted.masters));
+            }
+
+            assertThat(texts)
+                    .filteredOn(text -> text.contains("all is well"))
+                    .containsExactly("ends: all is well again");
+        }
+    }
+
+    @Test
     void when_the_leader_changes_while_a_receiver_fails_then_the_next_one_keeps_the_warning_and_retry_after()
             throws Exception {
         try (TestNode next = new TestNode("dc2", Map.of("dc2", FreePorts.next()))) {

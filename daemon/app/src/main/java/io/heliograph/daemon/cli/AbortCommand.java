@@ -50,9 +50,7 @@ final class AbortCommand extends ClientCommand {
                             body.json().isEmpty() ? "" : body.text());
         }
         if (dryRun) {
-            return print(
-                    response,
-                    () -> response.path("effects").findValuesAsText("text").forEach(this::printLine));
+            return printEffects(response);
         }
         return response.has("server")
                 ? print(response, describeRebuild(response))

@@ -130,6 +130,13 @@ abstract class CliCommand implements Callable<Integer> {
         return print(value, () -> printLine(line));
     }
 
+    /** As {@link #print(JsonNode, Runnable)}, for the response of a dry run that lists {@code effects}. */
+    int printEffects(JsonNode response) {
+        return print(
+                response,
+                () -> response.path("effects").findValuesAsText("text").forEach(this::printLine));
+    }
+
     /** Shows progress on a terminal until it is closed. */
     Progress progress(String task) {
         return new Progress(console().err(), console().environment().errIsTerminal(), task);

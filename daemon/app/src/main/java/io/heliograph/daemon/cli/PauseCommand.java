@@ -16,7 +16,11 @@ abstract class PauseCommand extends WriteCommand {
 
     /** Writes the pause of one cluster, or the group-wide pause if {@code alias} is null. */
     final int writePause(String method, @Nullable String alias, String body) {
-        return write(method, (alias == null ? "/v1" : ClusterCommand.path(alias)) + "/pause", body);
+        return write(method, pausePath(alias), body);
+    }
+
+    static String pausePath(@Nullable String alias) {
+        return (alias == null ? "/v1" : ClusterCommand.path(alias)) + "/pause";
     }
 
     /** The alias of the only cluster that monitors this server. */
@@ -164,9 +168,9 @@ abstract class PauseCommand extends WriteCommand {
             name = "resume",
             description = {
                 "End a pause of automatic failover.",
-                "If a master is dead and nothing else blocks its failover, that failover starts at" + " once."
+                "If a master is dead and nothing else blocks its failover, that failover starts at once."
             },
-            footer = {"heliograph resume orders", "heliograph resume"})
+            footer = {"heliograph resume orders", "heliograph resume --dry-run", "heliograph resume"})
     static final class Resume extends PauseCommand {
         @Parameters(
                 arity = "0..1",
@@ -175,6 +179,9 @@ abstract class PauseCommand extends WriteCommand {
                         + " pause of the whole group.")
         @Nullable
         String alias;
+
+        @Option(names = "--dry-run", description = "Only check, and show what would happen.")
+        boolean dryRun;
 
         @Override
         public Integer call() {
@@ -185,7 +192,9 @@ abstract class PauseCommand extends WriteCommand {
                         alias + " is no cluster; to end the maintenance of a server, run heliograph maintenance "
                                 + alias + " --end");
             }
-            return writePause("DELETE", alias, "");
+            return dryRun
+                    ? printEffects(api().call("DELETE", pausePath(alias) + "?dryRun=true", ""))
+                    : writePause("DELETE", alias, "");
         }
 
         @Override

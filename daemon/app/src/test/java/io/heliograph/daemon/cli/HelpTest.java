@@ -10,6 +10,7 @@ import java.io.PrintWriter;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,6 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** Help pages, their examples, and suggestions after a usage error. */
@@ -149,5 +151,47 @@ class HelpTest {
                                 }
                             }));
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"../../docs", "../../README.md", "src/main", "../core/src/main", "../failover/src/main"})
+    void when_a_page_or_a_message_gives_a_command_an_option_then_the_command_has_it(Path source) throws IOException {
+        Pattern use = Pattern.compile("heliograph(?: [\\w:@./=-]+)+");
+        CommandLine root = root();
+        List<String> lines = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(source)) {
+            for (Path file : files.filter(each -> each.toString().matches(".*\\.(md|java|js|yaml)"))
+                    .toList()) {
+                use.matcher(joinConcatenations(Files.readString(file)))
+                        .results()
+                        .forEach(each -> lines.add(each.group()));
+            }
+        }
+
+        assertThat(lines)
+                .isNotEmpty()
+                .filteredOn(line -> hasUnknownOption(root, line))
+                .isEmpty();
+    }
+
+    /** Turns {@code "a " + b + " c"} into {@code "a VALUE c"}. */
+    private static String joinConcatenations(String text) {
+        return text.replaceAll("\"\\s*\\+\\s*\"", "").replaceAll("\"\\s*\\+\\s*[\\w.()]+\\s*\\+\\s*\"", "VALUE");
+    }
+
+    private static boolean hasUnknownOption(CommandLine root, String line) {
+        CommandLine command = root;
+        for (String word : line.split(" ")) {
+            command =
+                    word.equals("heliograph") ? root : command.getSubcommands().getOrDefault(word, command);
+            String option = word.replaceFirst("[=.:].*", "");
+            if (command != root
+                    && option.startsWith("--")
+                    && !command.getCommandSpec().optionsMap().containsKey(option)
+                    && !command.getCommandSpec().negatedOptionsMap().containsKey(option)) {
+                return true;
+            }
+        }
+        return false;
     }
 }

@@ -111,6 +111,16 @@ class UnchangedTest {
         assertChangesOnce("kv delete a/b", "since revision");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", " orders"})
+    void when_resume_is_a_dry_run_then_it_shows_the_effects_and_the_pause_stays(String alias) {
+        done("pause" + alias + " --for 1h");
+
+        assertThat(done("resume" + alias + " --dry-run")).contains("would end");
+
+        assertThat(done("resume" + alias)).doesNotContain("unchanged");
+    }
+
     @Test
     void when_a_member_is_added_again_then_only_another_address_is_a_change() {
         String add = "member add dc1 --http http://127.0.0.1:" + node.port() + " --raft ";

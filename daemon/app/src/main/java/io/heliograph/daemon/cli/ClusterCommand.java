@@ -73,7 +73,7 @@ final class ClusterCommand {
             String name = worst.path("name").asText(cluster.path("condition").asText("none"));
             String message = worst.isMissingNode()
                     ? cluster.path("message").asText()
-                    : String.join("; ", ApiClient.strings(worst.path("facts")));
+                    : String.join(" ", ApiClient.strings(worst.path("facts")));
             int more = cluster.path("problems").size() - 1;
             String condition =
                     name.equals("none") ? "" : name + (more > 0 ? " (and " + more + " more)" : "") + ": " + message;

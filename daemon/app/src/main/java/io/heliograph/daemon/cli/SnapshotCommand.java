@@ -71,6 +71,7 @@ final class SnapshotCommand {
 
         @Override
         public Integer call() {
+            RootGuard.checkDirectoryOf(file);
             JsonNode response = api().get("/v1/snapshots/newest");
             byte[] bytes = Base64.getDecoder().decode(response.path("bytes").asText());
             try {
@@ -262,8 +263,9 @@ final class SnapshotCommand {
             }
             printLine("node " + node + (dryRun ? " would be" : " is") + " the only member of a new group, epoch "
                     + report.epoch());
-            printLine((dryRun ? "would restore " : "restored ") + report.clusters() + " clusters and " + report.keys()
-                    + " keys, as of index " + report.index());
+            printLine((dryRun ? "would restore " : "restored ") + report.clusters()
+                    + (report.clusters() == 1 ? " cluster and " : " clusters and ") + report.keys()
+                    + (report.keys() == 1 ? " key" : " keys") + ", as of index " + report.index());
             if (origin.survivor) {
                 printChanges(report);
             }
@@ -282,7 +284,7 @@ final class SnapshotCommand {
             printLine(
                     overwrite
                             ? "the masters of the snapshot will overwrite those in the stores of all nodes"
-                            : "stores that are down, and those of other nodes, keep newer masters too; the group takes them over when it can read them");
+                            : "if a store that is down or belongs to another node has a newer master, the group takes that master over when it can read the store");
             if (report.isPaused()) {
                 printLine(
                         "automatic failover is paused, and no switchover or failover is resumed, because masters may have changed since; check them with heliograph cluster list, then run heliograph resume");
@@ -290,7 +292,7 @@ final class SnapshotCommand {
             if (!report.before().isEmpty()) {
                 printLine("the old log is kept in " + report.before());
             }
-            printLine("next: start this server; then, for each other node, run heliograph member add, move its data"
+            printLine("next: start this node; then, for each other node, run heliograph member add, move its data"
                     + " directory away, and start it");
         }
 

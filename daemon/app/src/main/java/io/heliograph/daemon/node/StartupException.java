@@ -4,6 +4,7 @@ import io.heliograph.raft.CorruptLogException;
 import io.heliograph.raft.FailStop;
 import io.heliograph.raft.NotBootstrappedException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +58,13 @@ public final class StartupException extends Exception {
 
     private static StartupException accessDenied(AccessDeniedException denied, Path dataDir) {
         Path file = Path.of(String.valueOf(denied.getFile()));
+        if (dataDir.startsWith(file) && Files.notExists(file)) {
+            return new StartupException(
+                    1,
+                    "user " + System.getProperty("user.name") + " may not create the data directory " + dataDir
+                            + "; create it as root, and make the service's user its owner",
+                    denied);
+        }
         return new StartupException(
                 1,
                 "user " + System.getProperty("user.name") + " has no permission for " + file

@@ -51,7 +51,7 @@ class RestoreCommandTest {
 
         assertThat(run.out())
                 .as(run.err())
-                .contains("epoch 2", "restored 1 clusters")
+                .contains("epoch 2", "restored 1 cluster and")
                 .doesNotContain("9999-");
         assertThat(run.out().contains("then run heliograph resume")).isEqualTo(isAutomatic);
     }

@@ -49,6 +49,15 @@ class DataDirectoryTest {
     }
 
     @Test
+    void when_the_user_may_not_create_the_directory_then_the_advice_is_to_create_it() {
+        Exception failure = new AccessDeniedException(data().toString());
+
+        assertThat(StartupException.of(failure, data(), ""))
+                .hasMessageContaining("create it as root")
+                .hasMessageNotContaining("chown");
+    }
+
+    @Test
     void when_the_directory_is_new_then_it_is_created_with_an_identity() throws Exception {
         try (DataDirectory directory = open()) {
             assertThat(directory.raft()).isEqualTo(data().resolve("raft"));

@@ -76,8 +76,6 @@ sign() { gpg --batch --quiet --armor --local-user "$key" "$@"; }
 [ -z "$key" ] || sign --detach-sign </dev/null >/dev/null ||
   fail "cannot sign with the key $key: it is unknown, has expired, or needs a passphrase"
 
-# Maven ends before the optimizing compiler would pay off.
-export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}"
 architecture="$(dpkg --print-architecture)"
 SOURCE_DATE_EPOCH="$(git -c "safe.directory=$root" -C "$root" log -1 --format=%ct)"
 export SOURCE_DATE_EPOCH

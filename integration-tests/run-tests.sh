@@ -69,6 +69,7 @@ done
 
 # A tag names the suite of a test, and the earlier tier wins. Without such a tag, a unit test is in quick and an integration test in
 # interfaces, so every test is in a suite. A simulation with the tag random is in two: ci runs a few of its histories, and its own suite many.
+# The tag slow moves one method of a class from ci to ha.
 suite="${suite:-quick}"
 unit_tags="$suite & !ci & !quick"
 integration_tags="$suite & !quick & !ci"
@@ -80,10 +81,13 @@ case "$suite" in
     ;;
   ci)
     servers=(consul zookeeper etcd mariadb postgresql mysql-8.4 chromium promtool openssl)
-    unit_tags='(ci | random) & !quick'
+    unit_tags='(ci | random) & !quick & !slow'
     integration_tags='ci & !quick'
     ;;
-  ha) servers=(mariadb mariadb-11.8 postgresql mysql-8.0 mysql-8.4 mysql-9 mariadb-backup mysqlbinlog sshd chromium openssl curl cc) ;;
+  ha)
+    servers=(mariadb mariadb-11.8 postgresql mysql-8.0 mysql-8.4 mysql-9 mariadb-backup mysqlbinlog sshd chromium openssl curl cc)
+    unit_tags='((ha & !ci) | slow) & !quick'
+    ;;
   raft) servers=(consul zookeeper mariadb postgresql openssl) ;;
   stores) servers=(consul zookeeper etcd kubernetes mariadb postgresql pgbouncer mysql-9 openssl) ;;
   interfaces)
@@ -316,9 +320,10 @@ run_suite() {
 }
 
 tests_without_raft_groups() {
-  local status=0
+  local status=0 jvms="$half"
+  [ "$suite" != ci ] || jvms="$cores" # its tests with Raft groups end at about the same time as the standalone ones
   integration_tests standalone "$integration_tags & standalone" "$cores" || status=1
-  unit_tests "unit tests" "$unit_tags & !simulation" "$half" || status=1
+  unit_tests "unit tests" "$unit_tags & !simulation" "$jvms" || status=1
   return "$status"
 }
 
@@ -344,8 +349,6 @@ mkdir -p "$logs"
 mvn="$("$root/deploy/find-maven.sh")" || abort "the build did not start"
 [ "$install" = no ] || "$here/install-servers.sh" "${servers[@]}" || abort "the build did not start: servers are missing"
 
-# Maven's own JVM ends before the optimizing compiler would pay off.
-export MAVEN_OPTS="-XX:TieredStopAtLevel=1 -XX:+UseSerialGC ${MAVEN_OPTS:-}"
 echo "suite $suite, seed ${seed:-0}; the logs of Maven, the daemons and the servers are in ${logs#"$PWD"/}"
 SECONDS=0
 maven_failed=no

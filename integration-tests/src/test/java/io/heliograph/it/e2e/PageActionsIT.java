@@ -13,11 +13,9 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Every action of the operator on call, in a real browser, against three nodes and three MariaDB servers. */
-@Tag("ci")
 class PageActionsIT extends ReparentFixture {
 
     private static Page page;

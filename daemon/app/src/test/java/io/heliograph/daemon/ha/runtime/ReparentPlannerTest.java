@@ -209,6 +209,7 @@ class ReparentPlannerTest {
     }
 
     /** A failover can wait for the backlog, but a switchover would block applications meanwhile. */
+    @Tag("slow")
     @Test
     void when_the_replicas_lag_then_a_switchover_is_blocked_but_automatic_failover_can_be_enabled() {
         two.isSlow = true;

@@ -151,7 +151,7 @@ class ControllerTest {
     }
 
     @Test
-    @Tag("ci")
+    @Tag("ha")
     void when_a_thousand_healthy_clusters_have_published_their_replicas_then_not_even_a_new_leader_commits() {
         node.setPolicy("orders", FailoverPolicy.NONE);
         Function<Call<?>, Object> probes = node.environment;

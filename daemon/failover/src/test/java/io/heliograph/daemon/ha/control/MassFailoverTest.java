@@ -160,7 +160,6 @@ class MassFailoverTest {
         });
     }
 
-    @Tag("ci")
     @Test
     void when_all_masters_die_then_few_failovers_run_at_a_time_and_all_clusters_are_protected_again() {
         killAllMasters();

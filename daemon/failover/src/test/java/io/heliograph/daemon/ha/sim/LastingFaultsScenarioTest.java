@@ -332,6 +332,7 @@ class LastingFaultsScenarioTest extends Scenario {
         return IntStream.range(0, 32);
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @MethodSource("calls")
     void when_a_vanished_replica_regains_the_old_master_during_a_failover_then_no_loss_is_hidden(int call) {

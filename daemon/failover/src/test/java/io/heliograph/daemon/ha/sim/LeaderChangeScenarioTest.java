@@ -74,6 +74,7 @@ class LeaderChangeScenarioTest extends Scenario {
         return true;
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @EnumSource
     void when_the_leader_changes_after_any_effect_of_a_switchover_then_it_completes(Fate fate) {

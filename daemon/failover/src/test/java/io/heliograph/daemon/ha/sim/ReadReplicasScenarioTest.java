@@ -143,6 +143,7 @@ class ReadReplicasScenarioTest extends Scenario {
         }
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource({
         MARIADB + ",kill",

@@ -79,6 +79,7 @@ class RepairScenarioTest extends Scenario {
         expectMaster(other);
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @ValueSource(strings = {MARIADB, STRICT, MYSQL})
     void when_anything_crashes_during_a_repair_then_it_still_completes(String kind) {

@@ -370,6 +370,7 @@ class ReportedDefectsTest extends Scenario {
                 .containsExactly(db2.address());
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource({
         MARIADB + ", nothing",

@@ -56,6 +56,7 @@ class StallScenarioTest extends Scenario {
                 "a failover", 1_000, () -> sim.master() != db1 && sim.master().isWritable());
     }
 
+    @Tag("slow")
     @ParameterizedTest
     @CsvSource({
         MARIADB + ", 3000, true",

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The recorded verdict of each server. Most tests begin after a failover, with the old master dead. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class VerdictScenarioTest extends Scenario {
 

@@ -7,7 +7,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Heliograph's own switchovers and failovers of a master that is published by a virtual address. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class VirtualAddressScenarioTest extends Scenario {
 

@@ -15,8 +15,9 @@ import java.util.stream.Collectors;
 
 /**
  * Makes a data centre go dark until the cluster works without it, and then brings it back. Each event starts with the
- * master in dc1. From the fault to full redundancy, the nodes get no request that changes anything. {@link Endurance}
- * checks the rows at the end. A missed target is only printed, because the times depend on the machine's load.
+ * master in dc1. From the fault to full redundancy, the nodes get no request that changes anything, except for a
+ * pair's rebuild. {@link Endurance} checks the rows at the end. A missed target is only printed, because the times
+ * depend on the machine's load.
  */
 final class DataCentreLoss implements Endurance.Steps {
     private enum Outage {
@@ -118,11 +119,27 @@ final class DataCentreLoss implements Endurance.Steps {
         awaitRedundancy(List.of(home.database(), dark.database()));
     }
 
+    /** A pair has no replica to copy, so an operator must start the rebuild if the old master has diverged. */
     private void loseMasterOfPair() throws IOException, SQLException {
         prepare(home);
         killMaster(centres);
         supervisor.release(home.database());
+        endurance.await(
+                "the old master to rejoin, or to be reported as diverged",
+                () -> heliograph.isFullyRedundant(endurance.masterServer()) || hasErrantTransactions());
+        if (hasErrantTransactions()) {
+            announce("the operator rebuilds the old master");
+            heliograph.command("rebuild", "orders", home.database().address(), "--yes");
+        }
         awaitRedundancy(home.databases());
+    }
+
+    private boolean hasErrantTransactions() {
+        return centres.stream().anyMatch(centre -> heliograph
+                .topology(centre)
+                .path("problems")
+                .findValuesAsText("name")
+                .contains("errant-transactions"));
     }
 
     // ---- their steps

@@ -40,6 +40,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -47,6 +48,7 @@ import org.slf4j.LoggerFactory;
 
 /** {@code heliograph debug}. Every secret that the test chooses contains {@code PLANTED}. */
 @Isolated("a node sets the log level of the process")
+@Tag("ci")
 class DebugCommandTest {
 
     private static final String SETTINGS =

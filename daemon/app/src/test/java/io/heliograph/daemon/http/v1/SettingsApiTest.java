@@ -16,12 +16,14 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Adding, configuring and pausing clusters, on a node that cannot log in to any database. */
+@Tag("ci")
 class SettingsApiTest {
 
     private static final String ORDERS = "/v1/clusters/orders";

@@ -18,9 +18,11 @@ import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Statuses and bodies of {@code /v1} on a leader. */
+@Tag("ci")
 class V1ApiTest {
 
     private static final Duration SOON = Patience.seconds(10);

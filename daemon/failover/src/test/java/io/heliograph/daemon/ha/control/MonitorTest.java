@@ -34,10 +34,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.slf4j.event.Level;
 
 /** When the leader publishes a detected promotion, and which conditions it reports. */
+@Tag("ci")
 class MonitorTest {
 
     private static final HostPort DB1 = HostPort.parse("db1:3306");

@@ -34,7 +34,7 @@ class AccidentScenarioTest extends OtherToolsScenario {
         assertThat(sim.status().condition()).isEqualTo(Condition.DATA_CHANGED);
     }
 
-    @Tag("quick")
+    @Tag("ci")
     @ParameterizedTest
     @ValueSource(strings = {MYSQL, MARIADB, POSTGRESQL})
     void when_the_replica_of_a_pair_returns_first_and_is_empty_then_it_is_not_published(String version) {
@@ -115,7 +115,7 @@ class AccidentScenarioTest extends OtherToolsScenario {
     }
 
     /** MariaDB and PostgreSQL report that the master has no replicas left, so there it is replaced. */
-    @Tag("quick")
+    @Tag("ci")
     @ParameterizedTest
     @ValueSource(strings = MYSQL)
     void when_the_master_is_read_only_while_its_replicas_become_another_cluster_then_it_stays(String version) {
@@ -600,7 +600,7 @@ class AccidentScenarioTest extends OtherToolsScenario {
         assertThat(sim.master()).isNotEqualTo(db(3));
     }
 
-    @Tag("quick")
+    @Tag("ci")
     @ParameterizedTest
     @ValueSource(strings = {MYSQL, MARIADB})
     void when_a_hook_reports_a_replica_that_restarted_writable_then_the_writable_master_stays(String version) {

@@ -253,7 +253,7 @@ class DetectionScenarioTest extends OtherToolsScenario {
         }
     }
 
-    @Tag("quick")
+    @Tag("ci")
     @ParameterizedTest
     @ValueSource(strings = {MYSQL, MARIADB, POSTGRESQL})
     void when_the_standby_of_a_pair_is_promoted_while_the_master_recovers_then_it_is_published(String version) {
@@ -508,7 +508,7 @@ class DetectionScenarioTest extends OtherToolsScenario {
     /**
      * The server's own address has become its second address, after the virtual one, and so has no state of its own.
      */
-    @Tag("quick")
+    @Tag("ci")
     @Test
     void when_the_master_behind_a_virtual_address_returns_then_its_own_address_is_no_dead_replica() {
         start(cluster(MARIADB, 2).virtualAddress());
@@ -688,7 +688,7 @@ class DetectionScenarioTest extends OtherToolsScenario {
         assertThat(sim.status().condition()).isEqualTo(Condition.DATA_CHANGED);
     }
 
-    @Tag("quick")
+    @Tag("ci")
     @ParameterizedTest
     @ValueSource(strings = {MYSQL, MARIADB})
     void when_a_master_returns_from_a_backup_then_no_advice_attaches_or_erases_its_replica(String version) {

@@ -71,7 +71,6 @@ final class SnapshotCommand {
 
         @Override
         public Integer call() {
-            RootGuard.checkDirectoryOf(file);
             JsonNode response = api().get("/v1/snapshots/newest");
             byte[] bytes = Base64.getDecoder().decode(response.path("bytes").asText());
             try {
@@ -284,7 +283,7 @@ final class SnapshotCommand {
             printLine(
                     overwrite
                             ? "the masters of the snapshot will overwrite those in the stores of all nodes"
-                            : "if a store that is down or belongs to another node has a newer master, the group takes that master over when it can read the store");
+                            : "if a store that is down or belongs to another node has a newer master, the group adopts that master once it can read the store");
             if (report.isPaused()) {
                 printLine(
                         "automatic failover is paused, and no switchover or failover is resumed, because masters may have changed since; check them with heliograph cluster list, then run heliograph resume");

@@ -27,7 +27,6 @@ class RootGuardTest {
                 "bootstrap --config=@/h.yaml",
                 "server --config=@/h.yaml",
                 "snapshot restore --survivor --abandon-group=test --config=@/h.yaml",
-                "snapshot save @/service/saved.snapshot",
                 "token create a --role=read --tokens-file=@/service/tokens.yaml",
                 "token create a --role=read --tokens-file=@/new --secret-file=@/service/a.token",
                 "import-config @/orchestrator.json --to=@/service/h.yaml",

@@ -53,8 +53,8 @@ public final class Notifier implements AutoCloseable {
 
     private static final Duration PAUSE_WHILE_SENDING = Duration.ofMillis(20);
     private static final Duration COPY_TIMEOUT = Duration.ofSeconds(30);
-    /** Short, because a silent member delays a new leader's first events by this time. */
-    private static final Duration COLLECT_TIMEOUT = Duration.ofSeconds(3);
+    /** Short, because a new leader sends nothing while it waits for an unreachable member. */
+    private static final Duration INHERIT_TIMEOUT = Duration.ofSeconds(3);
     /** A leader does not take up older master changes, for example when a group gets its first receiver. */
     private static final Duration MAX_EVENT_AGE = Duration.ofHours(1);
     /** Limits the memory that a receiver costs while it is down. */
@@ -140,12 +140,15 @@ public final class Notifier implements AutoCloseable {
      * @return the pause before the next call
      */
     public Duration round(Supplier<Health> health, WriteService writes) {
-        if (progress.isEmpty() && !outboxes.isEmpty() && log.status().isLeader()) {
-            collectReportedSubjects();
-        }
         if (!log.status().isLeader()) {
             follow(health);
             return PAUSE;
+        }
+        if (progress.isEmpty() && !outboxes.isEmpty()) {
+            inheritOpenAlerts();
+            if (!log.status().isLeader()) {
+                return PAUSE;
+            }
         }
         Instant now = clock.instant();
         List<MasterChange> history = state.get().history().all();
@@ -205,12 +208,12 @@ public final class Notifier implements AutoCloseable {
     }
 
     /**
-     * A node that leads right after its start has copied no progress. The other members still know for which subjects a
-     * recovery is due. Their copies can be old, so the current condition of each such subject is sent again.
+     * A node that leads right after its start has copied no progress. The other members know which alerts are open at
+     * each receiver. Their copies can be old, so the leader sends the current condition or the recovery of each.
      */
-    private void collectReportedSubjects() {
+    private void inheritOpenAlerts() {
         List<Map<String, Progress>> copies =
-                progressQuery.broadcast(new Empty(), COLLECT_TIMEOUT).join().values().stream()
+                progressQuery.broadcast(new Empty(), INHERIT_TIMEOUT).join().values().stream()
                         .flatMap(Optional::stream)
                         .toList();
         for (Outbox outbox : outboxes) {

@@ -69,7 +69,7 @@ done
 
 # A tag names the suite of a test, and the earlier tier wins. Without such a tag, a unit test is in quick and an integration test in
 # interfaces, so every test is in a suite. A simulation with the tag random is in two: ci runs a few of its histories, and its own suite many.
-# The tag slow moves one method of a class from ci to ha.
+# The tag slow moves a method of a unit test from ci to ha; the tag ha cannot, because the earlier tier wins.
 suite="${suite:-quick}"
 unit_tags="$suite & !ci & !quick"
 integration_tags="$suite & !quick & !ci"
@@ -321,7 +321,7 @@ run_suite() {
 
 tests_without_raft_groups() {
   local status=0 jvms="$half"
-  [ "$suite" != ci ] || jvms="$cores" # its tests with Raft groups end at about the same time as the standalone ones
+  [ "$suite" != ci ] || jvms="$cores" # in ci, the tests with Raft groups end before most unit tests begin
   integration_tests standalone "$integration_tags & standalone" "$cores" || status=1
   unit_tests "unit tests" "$unit_tags & !simulation" "$jvms" || status=1
   return "$status"

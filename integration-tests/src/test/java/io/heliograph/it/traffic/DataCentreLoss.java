@@ -119,7 +119,7 @@ final class DataCentreLoss implements Endurance.Steps {
         awaitRedundancy(List.of(home.database(), dark.database()));
     }
 
-    /** A pair has no replica to copy, so an operator must start the rebuild if the old master has diverged. */
+    /** A pair has no other replica as a donor, so an operator must start the rebuild of a diverged old master. */
     private void loseMasterOfPair() throws IOException, SQLException {
         prepare(home);
         killMaster(centres);

@@ -26,12 +26,14 @@ final class CheckConfigCommand extends CliCommand {
     @Override
     public Integer call() throws ConfigurationException {
         Configuration configuration = config.load();
+        int members = configuration.raft().members().size();
+        int stores = configuration.stores().size();
         ObjectNode summary = ApiClient.object()
                 .put("file", config.file.toString())
                 .put("node", configuration.node().id())
                 .put("group", configuration.group())
-                .put("members", configuration.raft().members().size())
-                .put("stores", configuration.stores().size());
+                .put("members", members)
+                .put("stores", stores);
         List<String> warnings = SecurityWarnings.of(configuration);
         summary.set("warnings", ApiClient.texts(warnings));
         List<String> environment = new ArrayList<>();
@@ -45,9 +47,8 @@ final class CheckConfigCommand extends CliCommand {
         summary.set("environment", ApiClient.texts(environment));
         return print(summary, () -> {
             printLine(config.file + ": valid; node " + configuration.node().id() + " of group "
-                    + configuration.group() + ", "
-                    + configuration.raft().members().size() + " members, "
-                    + configuration.stores().size() + " stores besides the internal one");
+                    + configuration.group() + ", " + members + (members == 1 ? " member, " : " members, ") + stores
+                    + (stores == 1 ? " store" : " stores") + " besides the internal one");
             environment.forEach(this::printLine);
             warnings.forEach(this::printLine);
         });

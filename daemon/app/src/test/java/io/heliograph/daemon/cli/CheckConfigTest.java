@@ -62,8 +62,7 @@ class CheckConfigTest {
             Map<String, String> before = files();
 
             Run.of("check-config", "--config", file.toString())
-                    .expectDone(
-                            file + ": valid; node dc1 of group orders, 1 members, 1 stores besides the internal one");
+                    .expectDone(file + ": valid; node dc1 of group orders, 1 member, 1 store besides the internal one");
 
             assertThat(lock.isValid()).isTrue();
             assertThat(files()).isEqualTo(before);

@@ -177,7 +177,7 @@ class ExitCodesTest {
                 http: {listen: "127.0.0.1:2"}
                 """);
         Run.of("check-config", "--config", file.toString())
-                .expectDone(file + ": valid; node dc1 of group orders, 1 members, 0 stores besides the internal one");
+                .expectDone(file + ": valid; node dc1 of group orders, 1 member, 0 stores besides the internal one");
     }
 
     @Test

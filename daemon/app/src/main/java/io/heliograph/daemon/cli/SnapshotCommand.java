@@ -13,11 +13,14 @@ import io.heliograph.daemon.delivery.NewerMaster;
 import io.heliograph.daemon.node.LoggedChange;
 import io.heliograph.daemon.node.Recovery;
 import io.heliograph.daemon.node.StartupException;
+import io.heliograph.fsm.MasterChange;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -232,6 +235,8 @@ final class SnapshotCommand {
                     .put("dryRun", dryRun);
             LoggedChange lastKept = report.lastKept();
             shown.set("lastKept", lastKept == null ? shown.nullNode() : json(lastKept));
+            MasterChange lastMasterChange = report.lastMasterChange();
+            shown.set("lastMasterChange", lastMasterChange == null ? shown.nullNode() : json(lastMasterChange));
             shown.putArray("dropped")
                     .addAll(report.dropped().stream().map(Restore::json).toList());
             Table table = new Table(List.of("CLUSTER", "SNAPSHOT", "STORE", "NEWER", "RESULT"));
@@ -299,12 +304,26 @@ final class SnapshotCommand {
             return ApiClient.object().put("index", change.index()).put("summary", change.summary());
         }
 
+        private static ObjectNode json(MasterChange change) {
+            return ApiClient.object()
+                    .put("cluster", change.alias())
+                    .put("from", change.from().toString())
+                    .put("to", change.to().toString())
+                    .put("time", Instant.ofEpochMilli(change.decidedAt()).toString());
+        }
+
         private void printChanges(Recovery.Report report) {
             LoggedChange last = report.lastKept();
             printLine(
                     last == null
                             ? "the last change to keep is in the node's snapshot"
                             : "the last change to keep is entry " + last.index() + ": " + last.summary());
+            // a node takes a snapshot after each failover, so the log alone rarely shows the last one
+            MasterChange change = report.lastMasterChange();
+            if (change != null) {
+                printLine("the last new master to keep is " + change.to() + " of cluster " + change.alias() + ", since "
+                        + Instant.ofEpochMilli(change.decidedAt()).truncatedTo(ChronoUnit.SECONDS));
+            }
             if (report.dropped().isEmpty()) {
                 printLine("the restore drops no change of this node's log");
                 return;

@@ -7,6 +7,7 @@ import io.heliograph.daemon.delivery.NewerMaster;
 import io.heliograph.daemon.delivery.NewerMasters;
 import io.heliograph.daemon.metrics.Metrics;
 import io.heliograph.daemon.stores.StoreManager;
+import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.SnapshotException;
 import io.heliograph.fsm.StateListener;
@@ -46,6 +47,7 @@ public final class Recovery {
      *
      * @param index index of its state in the old log
      * @param lastKept the last change up to that index; null if a snapshot contains it
+     * @param lastMasterChange the last change of a master up to that index, also in a snapshot; null if there is none
      * @param dropped the changes after that index, in log order
      * @param epoch its epoch
      * @param clusters number of registered clusters
@@ -59,6 +61,7 @@ public final class Recovery {
     public record Report(
             long index,
             @Nullable LoggedChange lastKept,
+            @Nullable MasterChange lastMasterChange,
             List<LoggedChange> dropped,
             long epoch,
             int clusters,
@@ -245,6 +248,8 @@ public final class Recovery {
             }
             LogState read = source.read(raft);
             LogState found = read.group() == 0 ? read.of(machine.state().group()) : read;
+            // before the new group adopts the masters of the stores
+            List<MasterChange> history = machine.state().history().all();
             long number = OfflineRaftDirectory.newNumber();
             NewerMasters.Survey survey = survey(number);
             String prefix = configuration.kv().masterPrefix();
@@ -272,6 +277,7 @@ public final class Recovery {
                             .filter(each -> each.index() <= found.index())
                             .reduce((earlier, later) -> later)
                             .orElse(null),
+                    history.isEmpty() ? null : history.get(history.size() - 1),
                     changes.stream()
                             .filter(each -> each.index() > found.index())
                             .toList(),

@@ -99,6 +99,20 @@ class RestoreCommandTest {
     }
 
     @Test
+    void when_only_the_snapshot_has_the_last_new_master_then_the_restore_still_names_it() throws Exception {
+        survive(publish("orders"));
+        survivor(); // moves the change from the log into a snapshot
+
+        assertThat(survivor("--dry-run").out())
+                .contains(
+                        "the last change to keep is in the node's snapshot",
+                        "the last new master to keep is db2:1 of cluster orders, since 1970-01-01T00:00:00Z");
+        JsonNode report = new ObjectMapper()
+                .readTree(survivor("--dry-run", "--output=json").out());
+        assertThat(report.at("/lastMasterChange/to").asText()).isEqualTo("db2:1");
+    }
+
+    @Test
     void when_an_entry_fails_halfway_then_the_restore_keeps_none_of_it() throws Exception {
         // the second command throws, because no key can have such a long value
         long failing = survive(CommandCodec.encode(new Command.Batch(List.of(

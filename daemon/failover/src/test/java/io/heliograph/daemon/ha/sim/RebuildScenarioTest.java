@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Rebuilds with the clone plugin on MySQL, and with the hook on MariaDB. {@link Erasures} checks S7 throughout. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class RebuildScenarioTest extends Scenario {
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The failover delay, the cooldown, and semi-sync with an ordinary timeout. */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class SettingsScenarioTest extends Scenario {
 

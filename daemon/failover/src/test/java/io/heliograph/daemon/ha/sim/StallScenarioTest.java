@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A master that hangs or is cut off: the replicas notice it from its heartbeats, and a stall below the stall timeout
  * changes nothing.
  */
-@Tag("ci")
+@Tag("ha")
 @Tag("simulation")
 class StallScenarioTest extends Scenario {
 
@@ -56,7 +56,6 @@ class StallScenarioTest extends Scenario {
                 "a failover", 1_000, () -> sim.master() != db1 && sim.master().isWritable());
     }
 
-    @Tag("slow")
     @ParameterizedTest
     @CsvSource({
         MARIADB + ", 3000, true",

@@ -8,7 +8,6 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.admin.Reparents;
 import io.heliograph.daemon.condition.Condition;
-import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.health.HealthCollector;
@@ -31,7 +30,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -116,7 +114,6 @@ public record AbortApi(
             return dryRuns.ofCluster(alias, command);
         }
         RegisteredCluster before = node.cluster(alias);
-        Optional<ClusterStatus> statusBefore = controller.status(alias);
         WriteOutcome outcome = writes.commit(
                 request, () -> service.append(command, request.caller().nameInHistory()));
         if (!(outcome instanceof WriteOutcome.Committed committed)) {
@@ -131,7 +128,7 @@ public record AbortApi(
         if (committed.changed() && reparent != null) {
             // a switchover rolls back
             ReparentApi.awaitPromotion(node, alias, reparent.id()).join();
-            awaitDiagnosis(alias, statusBefore);
+            awaitDiagnosis(alias);
         }
         RegisteredCluster cluster = node.cluster(alias);
         Map<HostPort, ProbeResult> probes = probe(cluster);
@@ -163,13 +160,17 @@ public record AbortApi(
     /**
      * Waits until the nodes have diagnosed the servers again, so that the advice is that of {@code heliograph status}.
      */
-    private void awaitDiagnosis(String alias, Optional<ClusterStatus> beforeAbort) {
-        Polling.await(System.nanoTime() + DIAGNOSIS_TIMEOUT.toNanos(), 50, () -> {
-                    Optional<ClusterStatus> status = controller.status(alias);
-                    return (!status.equals(beforeAbort) || status.equals(Optional.of(ClusterStatus.INITIAL)))
-                            && status.filter(each -> each.has(Condition.OPERATION_RUNNING))
-                                    .isEmpty();
-                })
+    private void awaitDiagnosis(String alias) {
+        Polling.await(System.nanoTime() + DIAGNOSIS_TIMEOUT.toNanos(), 50, () -> isDiagnosed(alias))
                 .join();
+    }
+
+    /** From the end of an operation until the next diagnosis, a current status still says that the operation runs. */
+    private boolean isDiagnosed(String alias) {
+        return controller.isStatusCurrent(alias)
+                && controller
+                        .status(alias)
+                        .filter(status -> status.has(Condition.OPERATION_RUNNING))
+                        .isEmpty();
     }
 }

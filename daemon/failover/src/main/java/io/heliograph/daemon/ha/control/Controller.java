@@ -530,6 +530,9 @@ public final class Controller {
         } else if (query instanceof Query.ProbeSoon soon) {
             catchUp(soon.alias());
             return probes.probeSoon(soon.alias());
+        } else if (query instanceof Query.IsStatusCurrent of) {
+            catchUp(of.alias());
+            return !outdated.contains(clusters.get(of.alias()));
         } else if (query instanceof Query.ReadProblem read) {
             return readReplicas.problem(read);
         } else if (query instanceof Query.Lags lags) {

@@ -83,4 +83,10 @@ public sealed interface Query<R> {
 
     /** Has the servers of a cluster probed in the next tick. False if this node does not probe it. */
     record ProbeSoon(String alias) implements Query<Boolean> {}
+
+    /**
+     * Whether the last {@link Effect.Show} of a cluster reflects all commands that this node has applied. Among many
+     * clusters, a new status can wait for a later tick. True for a cluster that is not monitored.
+     */
+    record IsStatusCurrent(String alias) implements Query<Boolean> {}
 }

@@ -226,6 +226,11 @@ public final class LiveController implements AutoCloseable {
         loop.ask(new Query.ProbeSoon(alias));
     }
 
+    /** See {@link Query.IsStatusCurrent}. */
+    public boolean isStatusCurrent(String alias) {
+        return loop.ask(new Query.IsStatusCurrent(alias));
+    }
+
     /** See {@link Query.DryRunOf}. */
     public Forecast forecast(String alias, Command command) {
         return loop.ask(new Query.DryRunOf(alias, command));

@@ -131,6 +131,35 @@ class ControllerTest {
     }
 
     @Test
+    void when_the_controller_has_not_heard_of_a_command_then_a_current_status_reflects_it() {
+        node.commit(new Command.Pause("orders", null, node.millis() + 60_000, node.millis(), ""));
+        assertThat(status().condition()).isEqualTo(Condition.NONE);
+
+        assertThat(node.ask(new Query.IsStatusCurrent("orders"))).isTrue();
+
+        assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
+        assertThat(node.ask(new Query.IsStatusCurrent("unknown"))).isTrue();
+    }
+
+    @Test
+    void when_a_status_waits_behind_those_of_many_clusters_then_it_is_not_current_until_it_is_composed() {
+        IntStream.range(0, 60).forEach(i -> node.add("c" + i, Monitoring.Kind.POSTGRESQL, SERVERS));
+        node.runFor(Duration.ofSeconds(2));
+        for (int i = 0; i < 60; i++) {
+            pause("c" + i, 60_000);
+            node.ask(new Query.IsStatusCurrent("c" + i));
+        }
+        pause("orders", 60_000);
+
+        assertThat(node.ask(new Query.IsStatusCurrent("orders"))).isFalse();
+        assertThat(status().condition()).isEqualTo(Condition.NONE);
+
+        node.runFor(Duration.ofSeconds(3));
+        assertThat(node.ask(new Query.IsStatusCurrent("orders"))).isTrue();
+        assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
+    }
+
+    @Test
     void when_a_node_has_not_applied_a_failover_then_its_fence_is_pending() {
         assertThat(node.ask(new Query.Fence("orders", 99))).isNotEmpty();
         assertThat(node.ask(new Query.Fence("unknown", 99))).isNotEmpty();

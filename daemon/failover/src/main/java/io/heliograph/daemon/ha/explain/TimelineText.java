@@ -113,6 +113,10 @@ public final class TimelineText {
                 + (notReceived == null ? "an unknown period" : notReceived) + " of writes from before it was last seen";
     }
 
+    public static String lostInUnfinishedFailover(String alias, HostPort from) {
+        return "the unfinished failover from " + from + " has reported a loss; see " + Commands.history(alias);
+    }
+
     public static String mayStillAcceptWrites(HostPort master, String receivers) {
         return master + " may still accept writes; " + receivers;
     }

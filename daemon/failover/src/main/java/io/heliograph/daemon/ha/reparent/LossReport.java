@@ -9,10 +9,12 @@ import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.plan.Loss;
 import io.heliograph.daemon.ha.plan.Situation;
 import io.heliograph.daemon.ha.topology.DataLoss;
+import io.heliograph.fsm.MasterChange;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Puts the fence and the {@link Loss} of a failover into the words of its timeline. It decides nothing. */
@@ -77,7 +79,21 @@ final class LossReport {
             parts.add(describePeriod(candidate));
         }
         parts.addAll(loss.caveats());
+        unfinishedLossyFailover()
+                .ifPresent(
+                        earlier -> parts.add(TimelineText.lostInUnfinishedFailover(earlier.alias(), earlier.from())));
         return String.join("; ", parts);
+    }
+
+    /**
+     * The failover that has published the old master, if it has reported a loss but never promoted that server.
+     * Applications suffer that loss only now.
+     */
+    private Optional<MasterChange> unfinishedLossyFailover() {
+        return round.state().history().of(round.cluster().alias()).stream()
+                .reduce((earlier, later) -> later)
+                .filter(last -> Step.first(Step.Type.DATA_LOSS, last.timeline()).isPresent()
+                        && Step.first(Step.Type.PROMOTED, last.timeline()).isEmpty());
     }
 
     private String describePeriod(HostPort candidate) {

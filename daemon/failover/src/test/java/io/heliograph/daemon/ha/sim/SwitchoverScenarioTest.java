@@ -116,6 +116,30 @@ class SwitchoverScenarioTest extends Scenario {
         expectMaster(last);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_a_failover_follows_an_unfinished_one_that_lost_writes_then_it_refers_to_that_loss(boolean isAborted) {
+        start(Setup.asynchronous(MARIADB, 3));
+        db2.setReceiveLag(800);
+        last.setReceiveLag(800);
+        sim.expectAlways("db1 takes writes", 1_000, db1::isWritable);
+        db1.kill();
+        BooleanSupplier isLate = interfereOnce(db2, "reset replica all", Simulation.Interference.late(3_000));
+        heliograph("failover orders --candidate db2:3306 --force");
+        sim.expect("the promotion has begun", 15_000, isLate);
+        assertThat(steps(Step.Type.DATA_LOSS)).isNotEmpty().doesNotContain("unfinished");
+        if (isAborted) {
+            heliograph("abort orders");
+        }
+
+        heliograph("failover orders --candidate db3:3306 --force");
+
+        expectMaster(last);
+        assertThat(sim.safety.lostWrites()).isPositive();
+        assertThat(steps(Step.Type.DATA_LOSS))
+                .contains("the unfinished failover from db1:3306 has reported a loss", "heliograph history orders");
+    }
+
     /** Otherwise, a semi-sync master would silently wait for its ACK. */
     @Test
     void when_the_old_master_cannot_connect_to_the_new_one_then_the_timeline_does_not_say_that_it_replicates() {

@@ -113,8 +113,9 @@ public final class TimelineText {
                 + (notReceived == null ? "an unknown period" : notReceived) + " of writes from before it was last seen";
     }
 
-    public static String lostInUnfinishedFailover(String alias, HostPort from) {
-        return "the unfinished failover from " + from + " has reported a loss; see " + Commands.history(alias);
+    public static String lostInUnfinishedFailover(MasterChange failover) {
+        return "the previous failover, from " + failover.from() + " to " + failover.to()
+                + ", did not complete and reported data loss; see " + Commands.history(failover.alias());
     }
 
     public static String mayStillAcceptWrites(HostPort master, String receivers) {

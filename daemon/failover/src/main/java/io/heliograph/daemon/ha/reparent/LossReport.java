@@ -79,21 +79,20 @@ final class LossReport {
             parts.add(describePeriod(candidate));
         }
         parts.addAll(loss.caveats());
-        unfinishedLossyFailover()
-                .ifPresent(
-                        earlier -> parts.add(TimelineText.lostInUnfinishedFailover(earlier.alias(), earlier.from())));
+        unfinishedFailoverWithLoss().ifPresent(earlier -> parts.add(TimelineText.lostInUnfinishedFailover(earlier)));
         return String.join("; ", parts);
     }
 
     /**
-     * The failover that has published the old master, if it has reported a loss but never promoted that server.
-     * Applications suffer that loss only now.
+     * The previous failover, if it reported data loss and ended before it promoted its candidate. That candidate is this
+     * failover's old master. Empty once the master before it has rejoined.
      */
-    private Optional<MasterChange> unfinishedLossyFailover() {
+    private Optional<MasterChange> unfinishedFailoverWithLoss() {
         return round.state().history().of(round.cluster().alias()).stream()
                 .reduce((earlier, later) -> later)
                 .filter(last -> Step.first(Step.Type.DATA_LOSS, last.timeline()).isPresent()
-                        && Step.first(Step.Type.PROMOTED, last.timeline()).isEmpty());
+                        && Step.first(Step.Type.PROMOTED, last.timeline()).isEmpty()
+                        && round.cluster().roles().of(last.from()).isReplaced());
     }
 
     private String describePeriod(HostPort candidate) {

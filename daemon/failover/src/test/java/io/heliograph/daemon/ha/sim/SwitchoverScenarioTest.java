@@ -127,7 +127,7 @@ class SwitchoverScenarioTest extends Scenario {
         BooleanSupplier isLate = interfereOnce(db2, "reset replica all", Simulation.Interference.late(3_000));
         heliograph("failover orders --candidate db2:3306 --force");
         sim.expect("the promotion has begun", 15_000, isLate);
-        assertThat(steps(Step.Type.DATA_LOSS)).isNotEmpty().doesNotContain("unfinished");
+        assertThat(steps(Step.Type.DATA_LOSS)).isNotEmpty().doesNotContain("previous failover");
         if (isAborted) {
             heliograph("abort orders");
         }
@@ -137,7 +137,31 @@ class SwitchoverScenarioTest extends Scenario {
         expectMaster(last);
         assertThat(sim.safety.lostWrites()).isPositive();
         assertThat(steps(Step.Type.DATA_LOSS))
-                .contains("the unfinished failover from db1:3306 has reported a loss", "heliograph history orders");
+                .contains(
+                        "the previous failover, from db1:3306 to db2:3306, did not complete",
+                        "heliograph history orders");
+    }
+
+    @Test
+    void when_the_old_master_of_an_unfinished_failover_has_rejoined_then_no_later_failover_refers_to_it() {
+        start(Setup.asynchronous(MARIADB, 3));
+        db1.kill();
+        BooleanSupplier isLate = interfereOnce(db2, "reset replica all", Simulation.Interference.late(3_000));
+        heliograph("failover orders --candidate db2:3306 --force");
+        sim.expect("the promotion has begun", 15_000, isLate);
+        assertThat(steps(Step.Type.DATA_LOSS)).isNotEmpty();
+        heliograph("abort orders");
+        sim.operator.promoteByHand(db2, true);
+        db1.restart(true);
+        sim.expectAlways("db2 is the master", 10_000, db2::isWritable);
+        heliograph("rejoin orders db1:3306");
+        sim.expect("db1 has rejoined", 30_000, () -> !stateOf(db1).isReplaced());
+
+        db2.kill();
+        heliograph("failover orders --candidate db3:3306 --force");
+
+        expectMaster(last);
+        assertThat(steps(Step.Type.DATA_LOSS)).doesNotContain("previous failover");
     }
 
     /** Otherwise, a semi-sync master would silently wait for its ACK. */

@@ -31,6 +31,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -161,13 +162,17 @@ public record AbortApi(
      * Waits until the nodes have diagnosed the servers again, so that the advice is that of {@code heliograph status}.
      */
     private void awaitDiagnosis(String alias) {
-        Polling.await(System.nanoTime() + DIAGNOSIS_TIMEOUT.toNanos(), 50, () -> isDiagnosed(alias))
-                .join();
+        try {
+            Polling.await(System.nanoTime() + DIAGNOSIS_TIMEOUT.toNanos(), 50, () -> isDiagnosed(alias))
+                    .join();
+        } catch (CompletionException e) {
+            // the abort is committed, so a controller that does not reply must not turn it into an error
+        }
     }
 
-    /** From the end of an operation until the next diagnosis, a current status still says that the operation runs. */
+    /** Whether the status reflects the abort. It has {@link Condition#OPERATION_RUNNING} until the next diagnosis. */
     private boolean isDiagnosed(String alias) {
-        return controller.isStatusCurrent(alias)
+        return controller.refreshStatus(alias)
                 && controller
                         .status(alias)
                         .filter(status -> status.has(Condition.OPERATION_RUNNING))

@@ -530,7 +530,7 @@ public final class Controller {
         } else if (query instanceof Query.ProbeSoon soon) {
             catchUp(soon.alias());
             return probes.probeSoon(soon.alias());
-        } else if (query instanceof Query.IsStatusCurrent of) {
+        } else if (query instanceof Query.RefreshStatus of) {
             catchUp(of.alias());
             return !outdated.contains(clusters.get(of.alias()));
         } else if (query instanceof Query.ReadProblem read) {

@@ -85,8 +85,8 @@ public sealed interface Query<R> {
     record ProbeSoon(String alias) implements Query<Boolean> {}
 
     /**
-     * Whether the last {@link Effect.Show} of a cluster reflects all commands that this node has applied. Among many
-     * clusters, a new status can wait for a later tick. True for a cluster that is not monitored.
+     * Has the status of a cluster reflect all commands that this node has applied. False if the controller has postponed
+     * that to a later tick, as it may with many clusters. True for a cluster that is not monitored.
      */
-    record IsStatusCurrent(String alias) implements Query<Boolean> {}
+    record RefreshStatus(String alias) implements Query<Boolean> {}
 }

@@ -226,9 +226,9 @@ public final class LiveController implements AutoCloseable {
         loop.ask(new Query.ProbeSoon(alias));
     }
 
-    /** See {@link Query.IsStatusCurrent}. */
-    public boolean isStatusCurrent(String alias) {
-        return loop.ask(new Query.IsStatusCurrent(alias));
+    /** See {@link Query.RefreshStatus}. */
+    public boolean refreshStatus(String alias) {
+        return loop.ask(new Query.RefreshStatus(alias));
     }
 
     /** See {@link Query.DryRunOf}. */

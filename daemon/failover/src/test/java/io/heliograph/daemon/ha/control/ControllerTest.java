@@ -131,31 +131,31 @@ class ControllerTest {
     }
 
     @Test
-    void when_the_controller_has_not_heard_of_a_command_then_a_current_status_reflects_it() {
+    void when_a_command_has_been_applied_then_a_refreshed_status_reflects_it() {
         node.commit(new Command.Pause("orders", null, node.millis() + 60_000, node.millis(), ""));
         assertThat(status().condition()).isEqualTo(Condition.NONE);
 
-        assertThat(node.ask(new Query.IsStatusCurrent("orders"))).isTrue();
+        assertThat(node.ask(new Query.RefreshStatus("orders"))).isTrue();
 
         assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
-        assertThat(node.ask(new Query.IsStatusCurrent("unknown"))).isTrue();
+        assertThat(node.ask(new Query.RefreshStatus("unknown"))).isTrue();
     }
 
     @Test
-    void when_a_status_waits_behind_those_of_many_clusters_then_it_is_not_current_until_it_is_composed() {
+    void when_a_status_waits_behind_those_of_many_clusters_then_its_refresh_is_reported_as_postponed() {
         IntStream.range(0, 60).forEach(i -> node.add("c" + i, Monitoring.Kind.POSTGRESQL, SERVERS));
         node.runFor(Duration.ofSeconds(2));
         for (int i = 0; i < 60; i++) {
             pause("c" + i, 60_000);
-            node.ask(new Query.IsStatusCurrent("c" + i));
+            node.ask(new Query.RefreshStatus("c" + i));
         }
         pause("orders", 60_000);
 
-        assertThat(node.ask(new Query.IsStatusCurrent("orders"))).isFalse();
+        assertThat(node.ask(new Query.RefreshStatus("orders"))).isFalse();
         assertThat(status().condition()).isEqualTo(Condition.NONE);
 
         node.runFor(Duration.ofSeconds(3));
-        assertThat(node.ask(new Query.IsStatusCurrent("orders"))).isTrue();
+        assertThat(node.ask(new Query.RefreshStatus("orders"))).isTrue();
         assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
     }
 

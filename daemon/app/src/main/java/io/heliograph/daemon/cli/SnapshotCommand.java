@@ -318,10 +318,11 @@ final class SnapshotCommand {
                     last == null
                             ? "the last change to keep is in the node's snapshot"
                             : "the last change to keep is entry " + last.index() + ": " + last.summary());
-            // a node takes a snapshot after each failover, so the log alone rarely shows the last one
+            // each master change triggers a snapshot, so the log rarely contains the last master change
             MasterChange change = report.lastMasterChange();
             if (change != null) {
-                printLine("the last new master to keep is " + change.to() + " of cluster " + change.alias() + ", since "
+                printLine("the last master change in the restored state is to " + change.to() + " in cluster "
+                        + change.alias() + ", at "
                         + Instant.ofEpochMilli(change.decidedAt()).truncatedTo(ChronoUnit.SECONDS));
             }
             if (report.dropped().isEmpty()) {

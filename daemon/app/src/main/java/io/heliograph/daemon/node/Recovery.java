@@ -47,7 +47,7 @@ public final class Recovery {
      *
      * @param index index of its state in the old log
      * @param lastKept the last change up to that index; null if a snapshot contains it
-     * @param lastMasterChange the last change of a master up to that index, also in a snapshot; null if there is none
+     * @param lastMasterChange the last master change up to that index, from the log or a snapshot; null for none
      * @param dropped the changes after that index, in log order
      * @param epoch its epoch
      * @param clusters number of registered clusters
@@ -248,7 +248,7 @@ public final class Recovery {
             }
             LogState read = source.read(raft);
             LogState found = read.group() == 0 ? read.of(machine.state().group()) : read;
-            // before the new group adopts the masters of the stores
+            // read now, because adopting the stores' masters adds entries to the history
             List<MasterChange> history = machine.state().history().all();
             long number = OfflineRaftDirectory.newNumber();
             NewerMasters.Survey survey = survey(number);

@@ -106,7 +106,7 @@ class RestoreCommandTest {
         assertThat(survivor("--dry-run").out())
                 .contains(
                         "the last change to keep is in the node's snapshot",
-                        "the last new master to keep is db2:1 of cluster orders, since 1970-01-01T00:00:00Z");
+                        "the last master change in the restored state is to db2:1 in cluster orders, at 1970-01-01T00:00:00Z");
         JsonNode report = new ObjectMapper()
                 .readTree(survivor("--dry-run", "--output=json").out());
         assertThat(report.at("/lastMasterChange/to").asText()).isEqualTo("db2:1");

@@ -13,7 +13,6 @@ import io.heliograph.daemon.delivery.NewerMaster;
 import io.heliograph.daemon.node.LoggedChange;
 import io.heliograph.daemon.node.Recovery;
 import io.heliograph.daemon.node.StartupException;
-import io.heliograph.fsm.MasterChange;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
@@ -235,7 +234,7 @@ final class SnapshotCommand {
                     .put("dryRun", dryRun);
             LoggedChange lastKept = report.lastKept();
             shown.set("lastKept", lastKept == null ? shown.nullNode() : json(lastKept));
-            MasterChange lastMasterChange = report.lastMasterChange();
+            Recovery.LastMasterChange lastMasterChange = report.lastMasterChange();
             shown.set("lastMasterChange", lastMasterChange == null ? shown.nullNode() : json(lastMasterChange));
             shown.putArray("dropped")
                     .addAll(report.dropped().stream().map(Restore::json).toList());
@@ -304,7 +303,7 @@ final class SnapshotCommand {
             return ApiClient.object().put("index", change.index()).put("summary", change.summary());
         }
 
-        private static ObjectNode json(MasterChange change) {
+        private static ObjectNode json(Recovery.LastMasterChange change) {
             return ApiClient.object()
                     .put("cluster", change.alias())
                     .put("from", change.from().toString())
@@ -319,7 +318,7 @@ final class SnapshotCommand {
                             ? "the last change to keep is in the node's snapshot"
                             : "the last change to keep is entry " + last.index() + ": " + last.summary());
             // each master change triggers a snapshot, so the log rarely contains the last master change
-            MasterChange change = report.lastMasterChange();
+            Recovery.LastMasterChange change = report.lastMasterChange();
             if (change != null) {
                 printLine("the last master change in the restored state is to " + change.to() + " in cluster "
                         + change.alias() + ", at "

@@ -14,6 +14,7 @@ import io.heliograph.fsm.StateListener;
 import io.heliograph.fsm.StateMachine;
 import io.heliograph.kv.Owner;
 import io.heliograph.kv.Revision;
+import io.heliograph.net.HostPort;
 import io.heliograph.raft.CorruptLogException;
 import io.heliograph.raft.RaftStateMachine;
 import io.heliograph.raft.atomix.OfflineRaftDirectory;
@@ -42,6 +43,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Recovery {
 
+    /** @param decidedAt in milliseconds since 1970 */
+    public record LastMasterChange(String alias, HostPort from, HostPort to, long decidedAt) {
+
+        private static LastMasterChange of(MasterChange change) {
+            return new LastMasterChange(change.alias(), change.from(), change.to(), change.decidedAt());
+        }
+    }
+
     /**
      * The new group.
      *
@@ -61,7 +70,7 @@ public final class Recovery {
     public record Report(
             long index,
             @Nullable LoggedChange lastKept,
-            @Nullable MasterChange lastMasterChange,
+            @Nullable LastMasterChange lastMasterChange,
             List<LoggedChange> dropped,
             long epoch,
             int clusters,
@@ -277,7 +286,7 @@ public final class Recovery {
                             .filter(each -> each.index() <= found.index())
                             .reduce((earlier, later) -> later)
                             .orElse(null),
-                    history.isEmpty() ? null : history.get(history.size() - 1),
+                    history.isEmpty() ? null : LastMasterChange.of(history.get(history.size() - 1)),
                     changes.stream()
                             .filter(each -> each.index() > found.index())
                             .toList(),

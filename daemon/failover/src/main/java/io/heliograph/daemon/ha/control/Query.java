@@ -85,8 +85,8 @@ public sealed interface Query<R> {
     record ProbeSoon(String alias) implements Query<Boolean> {}
 
     /**
-     * Has the status of a cluster reflect all commands that this node has applied. False if the controller has postponed
-     * that to a later tick, as it may with many clusters. True for a cluster that is not monitored.
+     * Updates the status of a cluster with all commands that this node has applied. False if the controller has
+     * postponed that to a later tick, as it may with many clusters. True for a cluster that is not monitored.
      */
     record RefreshStatus(String alias) implements Query<Boolean> {}
 }

@@ -84,8 +84,8 @@ final class LossReport {
     }
 
     /**
-     * The previous failover, if it reported data loss and ended before it promoted its candidate. That candidate is this
-     * failover's old master. Empty once the master before it has rejoined.
+     * The previous failover, if it reported data loss and ended before it promoted its candidate. That candidate is
+     * this failover's old master. Empty once the master before it has rejoined.
      */
     private Optional<MasterChange> unfinishedFailoverWithLoss() {
         return round.state().history().of(round.cluster().alias()).stream()

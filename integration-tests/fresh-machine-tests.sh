@@ -10,6 +10,7 @@
 #   user-tarball     mvn package, and the program in its tarball, as that user
 #   quickstart       the quickstart, as root
 #   tests            run-tests.sh, as root; no test may be skipped
+#   user-package     release.sh --package, as the ordinary user, and the installation of that package
 #
 # Each account starts with this machine's Maven settings, but with an empty cache. Stops at the first failure, and
 # keeps the logs of run-tests.sh in target/fresh-machine.
@@ -51,7 +52,19 @@ step_tests() {
   [[ "$(tail -n 1 "$work/output")" == *' 0 skipped' ]] || fail "tests were skipped"
 }
 
-[ $# -gt 0 ] || set -- user-quickstart user-tarball quickstart tests
+# This step comes last, because it installs git and Heliograph.
+step_user-package() {
+  as root 'apt-get -qq update; apt-get -qq install git >/dev/null'
+  git -c advice.detachedHead=false clone --quiet --depth 1 "file://$PWD" "$bare/home/reader/clone"
+  in_bare_root chown -R reader: /home/reader/clone
+  as reader 'cd ../clone; deploy/release.sh --package 0.1.0'
+  as root 'apt-get -qq install ~reader/clone/target/release/heliograph_0.1.0_all.deb >/dev/null'
+  local version
+  version="$(as reader 'heliograph --version')"
+  [ "$version" = 'heliograph 0.1.0' ] || fail "the installed package reports '$version'"
+}
+
+[ $# -gt 0 ] || set -- user-quickstart user-tarball quickstart tests user-package
 for step in "$@"; do
   if [ "$step" = -h ] || [ "$step" = --help ]; then
     sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"

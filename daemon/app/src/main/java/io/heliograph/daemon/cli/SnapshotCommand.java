@@ -320,7 +320,7 @@ final class SnapshotCommand {
             // each master change triggers a snapshot, so the log rarely contains the last master change
             Recovery.LastMasterChange change = report.lastMasterChange();
             if (change != null) {
-                printLine("the last master change in the restored state is to " + change.to() + " in cluster "
+                printLine("the last master change to keep is to " + change.to() + " in cluster "
                         + change.alias() + ", at "
                         + Instant.ofEpochMilli(change.decidedAt()).truncatedTo(ChronoUnit.SECONDS));
             }
@@ -332,6 +332,9 @@ final class SnapshotCommand {
             Table table = new Table(List.of("ENTRY", "CHANGE"));
             report.dropped().forEach(each -> table.row(Long.toString(each.index()), each.summary()));
             print(table);
+            if (!overwrite) {
+                printLine("a dropped master still takes effect if a store has already received it");
+            }
         }
     }
 }

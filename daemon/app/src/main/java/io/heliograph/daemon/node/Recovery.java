@@ -142,7 +142,8 @@ public final class Recovery {
         // a failed entry can leave half of its changes behind, so the state of the trial is discarded
         Failure failure = new Trial().run(raft);
         if (failure == null && stopBefore != null) {
-            throw new IOException("all entries of this node's log can be applied; omit --stop-before");
+            throw new IOException("all entries of this node's log can be applied; nothing was changed. If you have just"
+                    + " restored this node, start it. Otherwise, omit --stop-before");
         }
         if (failure != null && (stopBefore == null || stopBefore != failure.index())) {
             throw new IOException("entry " + failure.index() + " cannot be applied: " + failure.cause()

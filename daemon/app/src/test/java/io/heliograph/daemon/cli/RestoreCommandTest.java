@@ -92,10 +92,22 @@ class RestoreCommandTest {
                         "entry " + kept + ": set-master users db2:1",
                         "drops these",
                         "unreadable command",
-                        "set-master billing db2:1")
+                        "set-master billing db2:1",
+                        "a dropped master still takes effect")
                 .doesNotContain("secret"));
         assertThat(data("raft.before-1/log")).hasBinaryContent(log);
         assertThat(survivor("--dry-run").out()).contains("2 clusters", "drops no change");
+        survivor("--stop-before=" + (kept + 1)).expectFailure(1, "If you have just restored this node, start it");
+    }
+
+    @Test
+    void when_the_restore_overwrites_newer_masters_then_it_does_not_say_that_a_dropped_master_returns()
+            throws Exception {
+        long failing = survive(new byte[] {-1}, publish("billing"));
+
+        Run run = survivor("--stop-before=" + failing, "--overwrite-newer-masters", "--dry-run");
+
+        assertThat(run.out()).contains("set-master billing db2:1").doesNotContain("still takes effect");
     }
 
     @Test
@@ -106,7 +118,7 @@ class RestoreCommandTest {
         assertThat(survivor("--dry-run").out())
                 .contains(
                         "the last change to keep is in the node's snapshot",
-                        "the last master change in the restored state is to db2:1 in cluster orders, at 1970-01-01T00:00:00Z");
+                        "the last master change to keep is to db2:1 in cluster orders, at 1970-01-01T00:00:00Z");
         JsonNode report = new ObjectMapper()
                 .readTree(survivor("--dry-run", "--output=json").out());
         assertThat(report.at("/lastMasterChange/to").asText()).isEqualTo("db2:1");

@@ -264,12 +264,26 @@ public sealed interface Command {
      *
      * @param reparent {@link Reparent#id}; changes nothing unless this reparent is running
      * @param phase entered if it directly follows the current one; only {@link PromoteMaster} ends {@code DEMOTING}
+     * @param stoppedReplicas replicas that the operator has stopped since the reparent began, and that therefore stay
+     *     stopped; ignored unless this command adds {@link Reparent.Fact#UNDER_WAY}
      */
     record AdvanceReparent(
-            String alias, long reparent, Reparent.Phase phase, Reparent.Progress progress, List<Step> steps)
+            String alias,
+            long reparent,
+            Reparent.Phase phase,
+            Reparent.Progress progress,
+            List<Step> steps,
+            List<HostPort> stoppedReplicas)
             implements Command {
         public AdvanceReparent {
             steps = List.copyOf(steps);
+            stoppedReplicas = List.copyOf(stoppedReplicas);
+        }
+
+        /** Without stopped replicas. */
+        public AdvanceReparent(
+                String alias, long reparent, Reparent.Phase phase, Reparent.Progress progress, List<Step> steps) {
+            this(alias, reparent, phase, progress, steps, List.of());
         }
     }
 

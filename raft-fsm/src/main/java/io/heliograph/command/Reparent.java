@@ -279,6 +279,22 @@ public record Reparent(
         return new Reparent(id, kind, from, to, phase, earlierMasters, next, progress, reason, by, timeline);
     }
 
+    /** Removes replicas from the {@link Baseline#runningReceivers} and the {@link Baseline#runningAppliers}. */
+    public Reparent withStopped(List<HostPort> replicas) {
+        Baseline next = new Baseline(
+                baseline.semiSync,
+                baseline.isAsynchronous,
+                baseline.witnesses,
+                baseline.runningReceivers.stream()
+                        .filter(each -> !replicas.contains(each))
+                        .toList(),
+                baseline.runningAppliers.stream()
+                        .filter(each -> !replicas.contains(each))
+                        .toList(),
+                baseline.minimumGtids);
+        return new Reparent(id, kind, from, to, phase, earlierMasters, next, progress, reason, by, timeline);
+    }
+
     /** Appends to the timeline. Skips a step that it has, because a command whose outcome is unknown is repeated. */
     public Reparent with(List<Step> steps) {
         // the old and the new leader can each report the promotion

@@ -220,12 +220,14 @@ final class ReparentCommands {
         Optional<RegisteredCluster> known = running(now, command.alias())
                 .filter(cluster -> reparentOf(cluster).id() == command.reparent());
         known.ifPresent(cluster -> {
-            Reparent current = reparentOf(cluster).with(command.progress());
+            boolean getsUnderWay = command.progress().facts().contains(Fact.UNDER_WAY)
+                    && !reparentOf(cluster).has(Fact.UNDER_WAY);
+            Reparent current = reparentOf(cluster)
+                    .with(command.progress())
+                    .withStopped(getsUnderWay ? command.stoppedReplicas() : List.of());
             boolean isNext = current.phase() == Reparent.Phase.PROMOTING
                     ? command.phase() == Reparent.Phase.REPOINTING
                     : current.phase() == Reparent.Phase.REPOINTING && command.phase() == Reparent.Phase.DONE;
-            boolean getsUnderWay =
-                    current.has(Fact.UNDER_WAY) && !reparentOf(cluster).has(Fact.UNDER_WAY);
             record(
                     now,
                     getsUnderWay ? withThreadsToRestart(cluster, current) : cluster,

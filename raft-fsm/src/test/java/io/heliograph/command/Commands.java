@@ -182,7 +182,8 @@ final class Commands {
                 REPARENT.timeline(),
                 3_600_000,
                 new KnownServer(IPV4.address(), "1700000000", 12, 0, "7:1-9", "6:1-4")));
-        examples.add(new AdvanceReparent("orders", 7, Reparent.Phase.DONE, REPARENT.progress(), REPARENT.timeline()));
+        examples.add(new AdvanceReparent(
+                "orders", 7, Reparent.Phase.DONE, REPARENT.progress(), REPARENT.timeline(), List.of(IPV4.address())));
         examples.add(new AbortReparent(
                 "orders", new AbortReparent.Expected(7, Reparent.Phase.PROMOTING), 1_700_000_000_000L, 3_600_000));
         examples.add(new SetRoleState("orders", 7, ROLES));
@@ -354,7 +355,12 @@ final class Commands {
                         AdvanceReparent.class,
                         Combinators.combine(names(), reparents)
                                 .as((alias, each) -> new AdvanceReparent(
-                                        alias, each.id(), each.phase(), each.progress(), each.timeline()))),
+                                        alias,
+                                        each.id(),
+                                        each.phase(),
+                                        each.progress(),
+                                        each.timeline(),
+                                        each.earlierMasters()))),
                 Map.entry(
                         AbortReparent.class,
                         Combinators.combine(

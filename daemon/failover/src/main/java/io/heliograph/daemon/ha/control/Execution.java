@@ -150,11 +150,11 @@ final class Execution {
             } else if (action instanceof Action.Enter enter) {
                 enter(round, reparent, enter);
                 return;
-            } else if (action instanceof Action.MarkUnderWay) {
+            } else if (action instanceof Action.MarkUnderWay mark) {
                 Reparent.Progress underWay = progress(reparent).with(Reparent.Progress.of(Fact.UNDER_WAY));
                 loop.await(
-                        new Call.Commit(
-                                new Command.AdvanceReparent(alias, reparent.id(), reparent.phase(), underWay, steps)),
+                        new Call.Commit(new Command.AdvanceReparent(
+                                alias, reparent.id(), reparent.phase(), underWay, steps, mark.stoppedReplicas())),
                         done -> {},
                         Duration.ZERO);
                 return;

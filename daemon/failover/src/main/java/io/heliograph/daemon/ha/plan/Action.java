@@ -60,8 +60,12 @@ public sealed interface Action {
      */
     record RunHook(Hook hook, @Nullable HostPort newMaster) implements Action {}
 
-    /** Commits {@link Reparent.Fact#UNDER_WAY}, which fails if a pause has come first. */
-    record MarkUnderWay() implements Action {}
+    /**
+     * Commits {@link Reparent.Fact#UNDER_WAY}, which fails if a pause has come first.
+     *
+     * @param stoppedReplicas those that the operator has stopped since the failover began
+     */
+    record MarkUnderWay(List<HostPort> stoppedReplicas) implements Action {}
 
     /**
      * Withdraws the old master, which a failover postpones while a hook may veto it.

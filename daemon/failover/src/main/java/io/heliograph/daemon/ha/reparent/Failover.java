@@ -172,7 +172,14 @@ final class Failover {
     }
 
     private List<Action> markUnderWay() {
-        return reparent.has(Reparent.Fact.UNDER_WAY) ? List.of() : List.of(new Action.MarkUnderWay());
+        if (reparent.has(Reparent.Fact.UNDER_WAY)) {
+            return List.of();
+        }
+        // a hook can take long, and the failover has not stopped any thread yet
+        List<HostPort> applying = Replicas.runningAppliers(cluster, round.view());
+        return List.of(new Action.MarkUnderWay(reparent.baseline().runningAppliers().stream()
+                .filter(server -> round.isReachable(server) && !applying.contains(server))
+                .toList()));
     }
 
     /** A hook can outlast the reasons for an automatic failover. */

@@ -208,6 +208,27 @@ class HookScenarioTest extends Scenario {
     }
 
     @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_the_operator_stops_a_replica_during_a_veto_then_it_stays_stopped_and_is_not_promoted(
+            boolean changesLeader) {
+        start(PRE_FAILOVER, FAILS);
+        db1.kill();
+        expectCommand("failover orders --force");
+        sim.safety.onStoppedByOperator(db2);
+        db2.stopReplication();
+        if (changesLeader) {
+            sim.log.elect(sim.nodes.get(1));
+        }
+        sim.run(5_000);
+
+        sim.setup.hook(PRE_FAILOVER, SUCCEEDS);
+
+        expectMaster(sim.servers.all().get(2), 30_000);
+        sim.expectAlways("db2 stays stopped", 15_000, () -> !db2.isReceiverStarted());
+        assertThat(sim.safety.lostWrites()).isZero();
+    }
+
+    @ParameterizedTest
     @EnumSource(names = {"FAILS", "HANGS"})
     void when_pre_promote_fails_then_the_failover_blocks_and_the_shown_command_loses_nothing(
             SimHooks.Behaviour behaviour) {

@@ -164,6 +164,9 @@ class DoctorCommandTest {
                 .map(sql -> sql.replaceFirst("^/\\*M! set statement .* for \\*/\\s", ""))
                 .filteredOn(sql -> !sql.matches("(?s)(select|with recursive|show|set session|begin not atomic) .*"))
                 .allMatch(sql -> sql.contains("'heliograph'"), "is about the temporary channel");
+        assertThat(statements)
+                .filteredOn(sql -> sql.contains("change master") || sql.contains("change replication source"))
+                .allMatch(sql -> sql.contains("_delay = 315360000"), "applies nothing after a restart");
         assertThat(doctor.exitCode())
                 .as(doctor.out())
                 .isEqualTo(Math.max(

@@ -21,6 +21,12 @@ final class TestChannel {
     /** How long the test channel may take to connect. */
     private static final Duration TEST_CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
+    /**
+     * A server that crashes during a test starts the channel's applier when it restarts. This delay keeps that applier
+     * from applying anything.
+     */
+    private static final Duration APPLY_DELAY = Duration.ofDays(3650);
+
     /** Receiver errors after a successful login, such as requesting transactions that the source does not have yet. */
     private static final Set<String> SOURCE_BEHIND_ERRORS = Set.of("1236", "13114");
 
@@ -115,6 +121,7 @@ final class TestChannel {
         options.addAll(SourceOptions.tls(flavor, tls));
         options.addAll(flavor.retryOptions());
         options.addAll(flavor.testChannelOptions());
+        options.add(flavor.sourceOption("delay") + " = " + APPLY_DELAY.toSeconds());
         admin.change(flavor.changeSource(options, NAME));
         admin.change(flavor.replication("start", "io_thread", NAME));
         long end = System.nanoTime() + TEST_CONNECT_TIMEOUT.toNanos();

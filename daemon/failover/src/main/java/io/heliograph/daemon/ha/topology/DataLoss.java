@@ -71,6 +71,23 @@ public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis
                 .map(MasterEvidence.Position::gtids);
     }
 
+    /**
+     * As {@link #minimum}, but counted back from when the master was last seen writable. A later sign of life, such as
+     * a response after a read-only restart, shows no new writes and disproves no old ones.
+     *
+     * @return no GTIDs if no position is known
+     */
+    public GtidSet minimumWhenLastWritable(long limitMillis) {
+        long endMillis = positions.isEmpty() || wasWritableUntilDeath()
+                ? deathMillis
+                : positions.get(0).ageMillis();
+        return new DataLoss(positions, endMillis).minimum(limitMillis).orElse(GtidSet.NONE);
+    }
+
+    private boolean wasWritableUntilDeath() {
+        return !positions.isEmpty() && positions.get(0).ageMillis() - deathMillis <= MAX_UNOBSERVED_MILLIS;
+    }
+
     /** The transactions that the master is known to have had, and that a replica lacks. */
     public GtidSet transactions(ServerStatus replica) {
         return positions.isEmpty() ? GtidSet.NONE : positions.get(0).gtids().subtract(replica.retrieved());
@@ -83,7 +100,7 @@ public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis
      * @param millis the wall clock, in milliseconds since 1970
      */
     public Step startOfOutage(HostPort master, long millis) {
-        return !positions.isEmpty() && positions.get(0).ageMillis() - deathMillis <= MAX_UNOBSERVED_MILLIS
+        return wasWritableUntilDeath()
                 ? new Step(millis - deathMillis, Step.Type.WRITES_STOPPED, TimelineText.stoppedResponding(master))
                 : new Step(millis - deathMillis, Step.Type.WRITES_ALREADY_STOPPED, TimelineText.outageFound(master));
     }

@@ -348,6 +348,49 @@ class HookScenarioTest extends Scenario {
         assertThat(sim.status().message()).contains("the maximum data loss is 5 s");
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {0, 1_000, 2_000, 10_000})
+    void when_a_crashed_master_responds_briefly_during_a_failover_then_its_downtime_is_no_data_loss(long delay) {
+        start(Setup.asynchronous(MARIADB, 2).hook(PRE_FAILOVER, FAILS));
+        sim.network.cut(Network.host(db1), Network.host(sim.leader()));
+        cutFromMaster(db2);
+        sim.run(2_500);
+        db1.kill();
+        expectRunning(PRE_FAILOVER);
+        sim.run(delay);
+
+        restartMasterBriefly();
+        sim.setup.hook(PRE_FAILOVER, SUCCEEDS);
+
+        expectMaster(db2, 30_000);
+    }
+
+    @Test
+    void when_a_crashed_master_responds_briefly_during_a_failover_then_its_latest_writes_still_count() {
+        start(Setup.asynchronous(MYSQL, 2).hook(PRE_FAILOVER, FAILS));
+        cutFromMaster(db2);
+        sim.network.cut(Network.host(db1), Network.host(sim.leader()));
+        Runnable reconnect = sim.network.cut(List.of(Network.host(db1)), List.of(1, 2));
+        expectCommand("failover orders --force");
+        reconnect.run();
+        sim.run(10_000);
+        db1.kill();
+        sim.run(10_000);
+
+        restartMasterBriefly();
+        sim.setup.hook(PRE_FAILOVER, SUCCEEDS);
+
+        expectNoPromotion(30_000);
+        assertThat(sim.status().message()).contains("the maximum data loss is 5 s");
+    }
+
+    /** db1 runs read-only for long enough that a follower probes it. */
+    private void restartMasterBriefly() {
+        db1.restart(true);
+        sim.run(1_200);
+        db1.kill();
+    }
+
     @Test
     void when_the_master_returns_writable_without_its_last_transactions_then_it_is_fenced_before_pre_promote() {
         start(Setup.semiSync(MYSQL, 3).hook(PRE_PROMOTE, FAILS));

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param released null unless the master's commits had to wait for ACKs
  * @param hadExtraClient whether the master has counted a semi-sync replica that can be a vanished one, and that may
  *     still hold the only copy of a write
+ * @param possiblyWritableMillis as {@code aliveMillis}, but a response in which it was read-only does not count
  */
 public record MasterEvidence(
         List<Position> positions,
@@ -27,7 +28,8 @@ public record MasterEvidence(
         List<HostPort> downBefore,
         Set<String> localNodes,
         @Nullable ReleasedCommits released,
-        boolean hadExtraClient) {
+        boolean hadExtraClient,
+        long possiblyWritableMillis) {
 
     /**
      * The last count of the master's commits without a semi-sync ACK.
@@ -54,6 +56,7 @@ public record MasterEvidence(
                 downBefore,
                 localNodes,
                 released,
-                hadExtraClient);
+                hadExtraClient,
+                possiblyWritableMillis + millis);
     }
 }

@@ -466,7 +466,7 @@ public final class FailoverPlan {
             // also check the latest samples: the master may have kept writing while a hook delayed the failover
             return status.retrieved()
                     .contains(GtidSet.parse(running.baseline().minimumGtids())
-                            .union(lastWrites.minimumWhenLastWritable(limit)));
+                            .union(lastWrites.minimumWhenPossiblyWritable(limit)));
         }
         // while the master responds, a replica must be proven too far behind, because its probe can be seconds old
         return (situation.isOutlook() && view.isReachable(master))

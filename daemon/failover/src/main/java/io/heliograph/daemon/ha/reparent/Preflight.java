@@ -359,6 +359,7 @@ public final class Preflight {
                         .map(seen -> new MasterEvidence.Position(
                                 seen.aliveMillis(), seen.written().position()))
                         .toList(),
+                0,
                 0);
         Situation.Fence fence = view.isReachable(from) ? new Situation.ReadOnly() : new Situation.Unfenced();
         return FailoverPlan.of(

@@ -16,8 +16,9 @@ import java.util.Optional;
  *
  * @param positions the master's GTID positions, newest first
  * @param deathMillis when the master was last seen. One that is isolated rather than dead has accepted writes since
+ * @param possiblyWritableMillis as {@code deathMillis}, but a response in which the master was read-only does not count
  */
-public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis) {
+public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis, long possiblyWritableMillis) {
 
     /** The nodes take turns, and together probe a master more often than this. */
     private static final long MAX_UNOBSERVED_MILLIS = 1_500;
@@ -31,12 +32,17 @@ public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis
                 .filter(silent -> silent <= alive)
                 .max()
                 .orElse(alive);
+        long possiblyWritable = evidence.stream()
+                .mapToLong(MasterEvidence::possiblyWritableMillis)
+                .min()
+                .orElse(0);
         return new DataLoss(
                 evidence.stream()
                         .flatMap(each -> each.positions().stream())
                         .sorted(Comparator.comparingLong(MasterEvidence.Position::ageMillis))
                         .toList(),
-                death);
+                death,
+                possiblyWritable > alive ? possiblyWritable : death);
     }
 
     /** The period whose writes a replica may lack; empty if it has none of the known positions. */
@@ -65,27 +71,24 @@ public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis
      * enough.
      */
     public Optional<GtidSet> minimum(long limitMillis) {
-        return positions.stream()
-                .filter(each -> each.ageMillis() - deathMillis <= limitMillis)
-                .reduce((newer, older) -> older)
-                .map(MasterEvidence.Position::gtids);
+        return oldestWithin(deathMillis + limitMillis);
     }
 
     /**
-     * As {@link #minimum}, but counted back from when the master was last seen writable. A later sign of life, such as
-     * a response after a read-only restart, shows no new writes and disproves no old ones.
+     * As {@link #minimum}, but counted back from {@link #possiblyWritableMillis}.
      *
-     * @return no GTIDs if no position is known
+     * @return the newest position if none is recent enough; no GTIDs if none is known
      */
-    public GtidSet minimumWhenLastWritable(long limitMillis) {
-        long endMillis = positions.isEmpty() || wasWritableUntilDeath()
-                ? deathMillis
-                : positions.get(0).ageMillis();
-        return new DataLoss(positions, endMillis).minimum(limitMillis).orElse(GtidSet.NONE);
+    public GtidSet minimumWhenPossiblyWritable(long limitMillis) {
+        return oldestWithin(possiblyWritableMillis + limitMillis)
+                .orElse(positions.isEmpty() ? GtidSet.NONE : positions.get(0).gtids());
     }
 
-    private boolean wasWritableUntilDeath() {
-        return !positions.isEmpty() && positions.get(0).ageMillis() - deathMillis <= MAX_UNOBSERVED_MILLIS;
+    private Optional<GtidSet> oldestWithin(long ageMillis) {
+        return positions.stream()
+                .filter(each -> each.ageMillis() <= ageMillis)
+                .reduce((newer, older) -> older)
+                .map(MasterEvidence.Position::gtids);
     }
 
     /** The transactions that the master is known to have had, and that a replica lacks. */
@@ -100,7 +103,7 @@ public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis
      * @param millis the wall clock, in milliseconds since 1970
      */
     public Step startOfOutage(HostPort master, long millis) {
-        return wasWritableUntilDeath()
+        return !positions.isEmpty() && positions.get(0).ageMillis() - deathMillis <= MAX_UNOBSERVED_MILLIS
                 ? new Step(millis - deathMillis, Step.Type.WRITES_STOPPED, TimelineText.stoppedResponding(master))
                 : new Step(millis - deathMillis, Step.Type.WRITES_ALREADY_STOPPED, TimelineText.outageFound(master));
     }

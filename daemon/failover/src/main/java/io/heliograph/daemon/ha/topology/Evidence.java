@@ -45,6 +45,7 @@ public final class Evidence {
     private Streak withoutSemiSync = new Streak();
     private final ExtraClientDetector extraClient = new ExtraClientDetector();
     private @Nullable Moment alive;
+    private @Nullable Moment possiblyWritable;
     private @Nullable Moment silent;
 
     public Evidence(HostPort master) {
@@ -71,6 +72,9 @@ public final class Evidence {
         } else {
             alive = probe.received();
             silent = null;
+            if (status == null || status.isWritable()) {
+                possiblyWritable = alive;
+            }
             if (status != null && status.isWritable()) {
                 observeMaster(cluster, probe.with(status));
             }
@@ -119,11 +123,7 @@ public final class Evidence {
                         .map(each -> new MasterEvidence.Position(
                                 now.since(each.sent()).toMillis(), each.value()))
                         .toList(),
-                Math.min(
-                        sentMillis,
-                        lastAlive == null
-                                ? ServerHistory.NEVER
-                                : now.since(lastAlive).toMillis()),
+                Math.min(sentMillis, ageMillis(lastAlive, now)),
                 silent == null ? 0 : now.since(silent).toMillis(),
                 unreachableSince.entrySet().stream()
                         .filter(each -> lastAlive != null
@@ -132,7 +132,12 @@ public final class Evidence {
                         .toList(),
                 localNodes,
                 cancelledCommits.last(),
-                hadExtraClient());
+                hadExtraClient(),
+                Math.min(sentMillis, ageMillis(possiblyWritable, now)));
+    }
+
+    private static long ageMillis(@Nullable Moment event, Moment now) {
+        return event == null ? ServerHistory.NEVER : now.since(event).toMillis();
     }
 
     public CancelledCommitDetector cancelledCommits() {

@@ -367,12 +367,8 @@ class HookScenarioTest extends Scenario {
 
     @Test
     void when_a_crashed_master_responds_briefly_during_a_failover_then_its_latest_writes_still_count() {
-        start(Setup.asynchronous(MYSQL, 2).hook(PRE_FAILOVER, FAILS));
+        startVetoedFailoverOfLiveMaster();
         cutFromMaster(db2);
-        sim.network.cut(Network.host(db1), Network.host(sim.leader()));
-        Runnable reconnect = sim.network.cut(List.of(Network.host(db1)), List.of(1, 2));
-        expectCommand("failover orders --force");
-        reconnect.run();
         sim.run(10_000);
         db1.kill();
         sim.run(10_000);
@@ -382,6 +378,36 @@ class HookScenarioTest extends Scenario {
 
         expectNoPromotion(30_000);
         assertThat(sim.status().message()).contains("the maximum data loss is 5 s");
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {3_500, 10_000})
+    void when_a_master_responds_only_with_errors_during_a_failover_then_that_time_counts_as_data_loss(long millis) {
+        startVetoedFailoverOfLiveMaster();
+        cutFromMaster(db2);
+        sim.run(3_000);
+        db1.setOutOfConnections(true);
+        sim.run(millis);
+
+        db1.kill();
+        sim.setup.hook(PRE_FAILOVER, SUCCEEDS);
+
+        expectNoPromotion(30_000);
+        assertThat(sim.status().message()).contains("the maximum data loss is 5 s");
+    }
+
+    /** Afterwards, the hook still vetoes, db2 has caught up, and only the leader cannot reach db1. */
+    private void startVetoedFailoverOfLiveMaster() {
+        start(Setup.asynchronous(MYSQL, 2).hook(PRE_FAILOVER, FAILS));
+        Runnable reconnectReplica = cutFromMaster(db2);
+        sim.network.cut(Network.host(db1), Network.host(sim.leader()));
+        List<Integer> followers = List.of(Network.host(sim.nodes.get(1)), Network.host(sim.nodes.get(2)));
+        Runnable reconnectFollowers = sim.network.cut(List.of(Network.host(db1)), followers);
+        expectRunning(PRE_FAILOVER);
+        sim.run(3_000);
+        reconnectReplica.run();
+        reconnectFollowers.run();
+        sim.run(15_000);
     }
 
     /** db1 runs read-only for long enough that a follower probes it. */

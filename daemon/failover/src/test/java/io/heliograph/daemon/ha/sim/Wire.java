@@ -37,7 +37,8 @@ final class Wire {
                 each.downBefore(),
                 each.localNodes(),
                 each.released(),
-                each.hadExtraClient()));
+                each.hadExtraClient(),
+                each.possiblyWritableMillis()));
         return new Report(
                 report.kinds(),
                 report.differences(),

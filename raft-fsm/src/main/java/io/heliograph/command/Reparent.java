@@ -280,7 +280,7 @@ public record Reparent(
     }
 
     /** Removes replicas from the {@link Baseline#runningReceivers} and the {@link Baseline#runningAppliers}. */
-    public Reparent withStopped(List<HostPort> replicas) {
+    public Reparent withoutRunningThreadsOf(List<HostPort> replicas) {
         Baseline next = new Baseline(
                 baseline.semiSync,
                 baseline.isAsynchronous,

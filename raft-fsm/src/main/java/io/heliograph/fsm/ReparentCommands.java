@@ -224,7 +224,7 @@ final class ReparentCommands {
                     && !reparentOf(cluster).has(Fact.UNDER_WAY);
             Reparent current = reparentOf(cluster)
                     .with(command.progress())
-                    .withStopped(getsUnderWay ? command.stoppedReplicas() : List.of());
+                    .withoutRunningThreadsOf(getsUnderWay ? command.stoppedReplicas() : List.of());
             boolean isNext = current.phase() == Reparent.Phase.PROMOTING
                     ? command.phase() == Reparent.Phase.REPOINTING
                     : current.phase() == Reparent.Phase.REPOINTING && command.phase() == Reparent.Phase.DONE;

@@ -166,6 +166,7 @@ class DoctorCommandTest {
                 .allMatch(sql -> sql.contains("'heliograph'"), "is about the temporary channel");
         assertThat(statements)
                 .filteredOn(sql -> sql.contains("change master") || sql.contains("change replication source"))
+                .isNotEmpty()
                 .allMatch(sql -> sql.contains("_delay = 315360000"), "applies nothing after a restart");
         assertThat(doctor.exitCode())
                 .as(doctor.out())

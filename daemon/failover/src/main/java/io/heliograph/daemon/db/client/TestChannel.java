@@ -22,8 +22,8 @@ final class TestChannel {
     private static final Duration TEST_CONNECT_TIMEOUT = Duration.ofSeconds(3);
 
     /**
-     * A server that crashes during a test starts the channel's applier when it restarts. This delay keeps that applier
-     * from applying anything.
+     * If the server restarts during a test, it starts the channel's applier. This delay keeps that applier from
+     * applying anything.
      */
     private static final Duration APPLY_DELAY = Duration.ofDays(3650);
 

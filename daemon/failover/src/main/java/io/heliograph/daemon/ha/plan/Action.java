@@ -63,7 +63,7 @@ public sealed interface Action {
     /**
      * Commits {@link Reparent.Fact#UNDER_WAY}, which fails if a pause has come first.
      *
-     * @param stoppedReplicas those that the operator has stopped since the failover began
+     * @param stoppedReplicas the replicas that the operator has stopped since the failover began
      */
     record MarkUnderWay(List<HostPort> stoppedReplicas) implements Action {}
 

@@ -175,7 +175,7 @@ final class Failover {
         if (reparent.has(Reparent.Fact.UNDER_WAY)) {
             return List.of();
         }
-        // a hook can take long, and the failover has not stopped any thread yet
+        // the failover has not stopped any thread yet, so only the operator can have stopped an applier
         List<HostPort> applying = Replicas.runningAppliers(cluster, round.view());
         return List.of(new Action.MarkUnderWay(reparent.baseline().runningAppliers().stream()
                 .filter(server -> round.isReachable(server) && !applying.contains(server))

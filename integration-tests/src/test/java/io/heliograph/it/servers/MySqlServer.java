@@ -155,7 +155,7 @@ public final class MySqlServer extends RealServer {
     private static ServerHost container(Release release, List<String> options) {
         String mysqld = "mysqld --no-defaults --user=root --datadir=/tmp/data --secure-file-priv=NULL ";
         String script = "[ -d /tmp/data ] || " + mysqld + String.join(" ", SMALL) + " --initialize-insecure; exec "
-                + mysqld + "--socket=/tmp/s --pid-file=/tmp/pid \"$@\"";
+                + mysqld + "--socket=/tmp/mysqld.sock --pid-file=/tmp/pid \"$@\"";
         return ContainerHost.inHostNetwork("mysql-" + release.series(), "mysql:" + release.series(), script, options);
     }
 

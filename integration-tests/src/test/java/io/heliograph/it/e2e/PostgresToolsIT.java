@@ -3,6 +3,7 @@ package io.heliograph.it.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographGroup;
@@ -204,12 +205,16 @@ class PostgresToolsIT {
     private void monitor() {
         postgres.run("psql -p " + db1.port() + " -c 'create role heliograph_monitor login in role pg_read_all_stats'");
         heliograph(documented("heliograph cluster add orders 10.0.0.1", db1).replace("10.0.0.2:5432", db2.address()));
-        await("a healthy cluster").untilAsserted(() -> assertThat(group.node("a")
-                        .get("/v1/clusters/orders/topology")
-                        .body()
-                        .path("condition")
-                        .asText())
-                .isEqualTo("none"));
+        // a new cluster has no condition even before the nodes have seen that db2 replicates
+        await("a healthy cluster with a known replica").untilAsserted(() -> {
+            JsonNode topology =
+                    group.node("a").get("/v1/clusters/orders/topology").body();
+            assertThat(topology.path("condition").asText()).isEqualTo("none");
+            assertThat(topology.path("servers"))
+                    .filteredOn(server -> server.path("server").asText().equals(db2.address()))
+                    .singleElement()
+                    .matches(server -> server.path("known").asBoolean(), "is known");
+        });
     }
 
     /** The guide's code block that begins with this text, with the server's address and the test's paths. */

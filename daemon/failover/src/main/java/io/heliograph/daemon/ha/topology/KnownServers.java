@@ -181,15 +181,17 @@ public final class KnownServers {
 
     /**
      * Whether a server is known, and either has not restarted since it was recorded, or has a new PostgreSQL timeline
-     * that proves a promotion.
+     * that proves a promotion. The master's timeline proves none, because its standbys follow it.
      */
     public boolean isRecognized(HostPort server) {
         ServerStatus before = known.get(server);
         ServerStatus now = view.get(server).server();
+        int masterTimeline = known.getOrDefault(published, ServerStatus.UNKNOWN).timeline();
         return before != null
                 && (before.runId().isEmpty()
                         || before.runId().equals(now.runId())
-                        || (now.timeline() > before.timeline() && hasKeptTransactions(server)));
+                        || (now.timeline() > Math.max(before.timeline(), masterTimeline)
+                                && hasKeptTransactions(server)));
     }
 
     /** Whether a server is the published master, or replicates from it directly or through intermediate masters. */

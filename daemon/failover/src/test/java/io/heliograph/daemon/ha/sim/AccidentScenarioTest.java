@@ -342,6 +342,39 @@ class AccidentScenarioTest extends OtherToolsScenario {
         expectPublished(db(2));
     }
 
+    /** MySQL lets the master replicate from a server that lacks its transactions. */
+    @ParameterizedTest
+    @ValueSource(strings = MYSQL)
+    void when_all_nodes_restart_while_the_master_replicates_from_an_emptied_server_then_it_stays(String version) {
+        start(cluster(version, 2));
+        loseMaster();
+        tools.promoteWithSource(db(2));
+        expectPublished(db(2));
+        db(2).beginReadOnly();
+        await(10);
+        tools.wipe(db(1));
+        await(LONG);
+        sim.nodes.forEach(SimNode::restart);
+        await(10);
+        expectPublished(db(2));
+    }
+
+    /** The standby has the master's timeline, so that timeline proves no promotion. */
+    @ParameterizedTest
+    @ValueSource(strings = POSTGRESQL)
+    void when_a_standby_follows_a_new_timeline_unseen_and_restarts_writable_then_it_is_not_published(String version) {
+        start(cluster(version, 2));
+        db(2).setOutOfConnections(true);
+        tools.restore(db(1), db(1).backUp());
+        db(1).beginTimeline();
+        await(LONG);
+        loseMaster();
+        await(5);
+        tools.restore(db(2), db(2).backUp());
+        await(10);
+        expectPublished(db(1));
+    }
+
     /** Once its data is accepted, a replica that was restarted writable belongs to it again, too. */
     @ParameterizedTest
     @ValueSource(strings = {MYSQL, MARIADB})

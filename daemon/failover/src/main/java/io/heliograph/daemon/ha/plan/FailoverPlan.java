@@ -452,7 +452,20 @@ public final class FailoverPlan {
         }
         // a detached server keeps its own writes, which the master never had
         boolean isDetached = replicas.has(holder, Kind.WRONG_SOURCE) && !recorded.isReplaced();
-        return at(server).server().retrieved().contains(isDetached ? needed.subtract(status.everOriginated()) : needed);
+        if (isDetached) {
+            needed = needed.subtract(status.everOriginated());
+        }
+        GtidSet received = at(server).server().retrieved();
+        return received.contains(needed)
+                || (!server.equals(master) && received.contains(needed.subtract(unlistedOn(server, holder))));
+    }
+
+    /** The old transactions of another server that a MariaDB candidate has from a backup, and does not list. */
+    private GtidSet unlistedOn(HostPort candidate, HostPort other) {
+        boolean listsEverything = at(candidate).server().history().isEmpty();
+        return !listsEverything && isConsistent(candidate) && isConsistent(other)
+                ? Divergence.against(candidate, cluster, view).acceptedButUnlisted(other)
+                : GtidSet.NONE;
     }
 
     private boolean isWithinLossLimit(HostPort server) {
@@ -571,11 +584,7 @@ public final class FailoverPlan {
             GtidSet held = at(server).server().retrieved().subtract(at(server).errant());
             seen = seen.union(held.of(masterId));
             if (isConsistent(server)) {
-                // a candidate that was restored from a backup has old transactions that it does not list
-                GtidSet unlisted = isConsistent(candidate)
-                        ? Divergence.against(candidate, cluster, view).acceptedButUnlisted(server)
-                        : GtidSet.NONE;
-                seen = seen.union(held.subtract(unlisted));
+                seen = seen.union(held.subtract(unlistedOn(candidate, server)));
             }
         }
         return seen;

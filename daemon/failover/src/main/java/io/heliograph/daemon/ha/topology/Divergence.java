@@ -292,12 +292,12 @@ public final class Divergence {
     /** A server's accepted transactions that the master does not list, because it was restored from a backup. */
     public GtidSet acceptedButUnlisted(HostPort server) {
         GtidSet unlisted = view.get(server).server().retrieved().subtract(masterStatus.executed());
-        return unlisted.isEmpty()
-                ? unlisted
-                : unlisted.subtract(masterStatus.missingFromHistory(unlisted))
-                        .intersection(view.servers().keySet().stream()
-                                .map(this::acceptedGtids)
-                                .reduce(GtidSet.NONE, GtidSet::union));
+        GtidSet olderThanHistory = unlisted.subtract(masterStatus.missingFromHistory(unlisted));
+        return olderThanHistory.isEmpty()
+                ? olderThanHistory
+                : olderThanHistory.intersection(view.servers().keySet().stream()
+                        .map(this::acceptedGtids)
+                        .reduce(GtidSet.NONE, GtidSet::union));
     }
 
     // ---- suspect GTIDs

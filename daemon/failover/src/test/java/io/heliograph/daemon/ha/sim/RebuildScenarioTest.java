@@ -873,6 +873,29 @@ class RebuildScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_replica_of_the_set_is_older_than_the_backup_of_the_candidate_then_the_failover_proceeds() {
+        start(Setup.semiSync(MARIADB, 3).rebuild());
+        sim.rebuilds.listsHistory = false;
+        sim.network.cut(Network.host(last), Network.host(db2));
+        sim.operator.prefer(db2);
+        db1.kill();
+        sim.expect("db2 is published", 20_000, () -> sim.master() == db2);
+        db1.restart(true);
+        sim.run(30_000);
+        heliograph("acknowledge orders");
+        heliograph("rebuild orders " + db1.address());
+        sim.expect(
+                "the rebuild ends",
+                20_000,
+                () -> sim.cluster().roles().rebuilding().isEmpty());
+        sim.expect("the cluster is ready", 20_000, liveness::isReady);
+
+        db2.kill();
+
+        sim.expect("db1 is published", 20_000, () -> sim.master() == db1);
+    }
+
+    @Test
     void when_a_stopped_replica_is_older_than_the_backup_of_the_candidate_then_no_loss_is_reported() {
         start(Setup.asynchronous(MARIADB, 4).rebuild());
         sim.rebuilds.listsHistory = false;

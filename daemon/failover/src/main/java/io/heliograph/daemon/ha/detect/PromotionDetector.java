@@ -305,12 +305,12 @@ public final class PromotionDetector {
         boolean isTimeUnknown = lastWritableMillis >= ServerHistory.NEVER || (hasNewId && servers.isRecognized(server));
         boolean isOnlyWritable =
                 servers.others(other -> view.get(other).writable()).size() == 1;
-        // the source may be an old one that has lost its data since: MySQL lets the master replicate from it anyway
-        boolean isPlausible = master.receiving() && isOnlyWritable && hasData(server);
+        // MySQL replicates even from a source that has lost its data
+        boolean isOnlyPossibleMaster = master.receiving() && isOnlyWritable && hasData(server);
         return (lastWritableMillis < ServerHistory.NEVER
                         && (master.history().repointedMillis() < lastWritableMillis
                                 || (master.receiving() && isPromoted)))
-                || (isTimeUnknown && isPlausible);
+                || (isTimeUnknown && isOnlyPossibleMaster);
     }
 
     /** Whether a server has the published master's data, as shown by the Raft log or its GTID set. */

@@ -455,15 +455,22 @@ public final class FailoverPlan {
         if (isDetached) {
             needed = needed.subtract(status.everOriginated());
         }
-        GtidSet received = at(server).server().retrieved();
-        return received.contains(needed)
-                || (!server.equals(master) && received.contains(needed.subtract(unlistedOn(server, holder))));
+        ServerStatus candidate = at(server).server();
+        if (server.equals(master) || candidate.retrieved().contains(needed)) {
+            return candidate.retrieved().contains(needed);
+        }
+        // a replica skips transactions with its own id, so it can lack those although its position is later
+        GtidSet unlisted = unlistedOn(server, holder);
+        return candidate.retrieved().contains(needed.subtract(unlisted.subtract(unlisted.of(candidate.id()))));
     }
 
-    /** The old transactions of another server that a MariaDB candidate has from a backup, and does not list. */
+    /**
+     * The transactions of another server that are older than all that a MariaDB candidate lists. The candidate is
+     * assumed to have them from a backup.
+     */
     private GtidSet unlistedOn(HostPort candidate, HostPort other) {
-        boolean listsEverything = at(candidate).server().history().isEmpty();
-        return !listsEverything && isConsistent(candidate) && isConsistent(other)
+        boolean hasMariaDbHistory = !at(candidate).server().history().isEmpty();
+        return hasMariaDbHistory && isConsistent(candidate) && isConsistent(other)
                 ? Divergence.against(candidate, cluster, view).acceptedButUnlisted(other)
                 : GtidSet.NONE;
     }

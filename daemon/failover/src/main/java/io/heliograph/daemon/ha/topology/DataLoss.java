@@ -32,6 +32,7 @@ public record DataLoss(List<MasterEvidence.Position> positions, long deathMillis
                 .filter(silent -> silent <= alive)
                 .max()
                 .orElse(alive);
+        // greater than alive only if the last response was read-only; 0 if a node does not report it
         long possiblyWritable = evidence.stream()
                 .mapToLong(MasterEvidence::possiblyWritableMillis)
                 .min()

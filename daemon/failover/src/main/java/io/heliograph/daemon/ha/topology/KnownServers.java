@@ -181,7 +181,7 @@ public final class KnownServers {
 
     /**
      * Whether a server is known, and either has not restarted since it was recorded, or has a new PostgreSQL timeline
-     * that proves a promotion. The master's timeline proves none, because its standbys follow it.
+     * that proves a promotion. That timeline must be higher than the master's, which its standbys follow.
      */
     public boolean isRecognized(HostPort server) {
         ServerStatus before = known.get(server);

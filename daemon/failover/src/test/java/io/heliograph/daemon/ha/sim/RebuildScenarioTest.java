@@ -874,25 +874,44 @@ class RebuildScenarioTest extends Scenario {
 
     @Test
     void when_a_replica_of_the_set_is_older_than_the_backup_of_the_candidate_then_the_failover_proceeds() {
-        start(Setup.semiSync(MARIADB, 3).rebuild());
+        SimServer copy = rebuildBesideStaleReplica(4, 3);
+
+        db2.kill();
+
+        sim.expect("db3 is published", 20_000, () -> sim.master() == copy);
+    }
+
+    @Test
+    void when_only_a_stale_replica_lists_the_transactions_that_the_candidate_wrote_then_the_failover_waits() {
+        rebuildBesideStaleReplica(3, 1);
+
+        db2.kill();
+
+        sim.expectAlways("db2 stays the master", 20_000, () -> sim.master() == db2);
+        assertThat(sim.status().message()).contains("db3:3306 has transactions that db1:3306 lacks");
+    }
+
+    /** Afterwards, db2 is the master, and the last server has received nothing from it. */
+    private SimServer rebuildBesideStaleReplica(int servers, int rebuilt) {
+        start(Setup.semiSync(MARIADB, servers).rebuild());
         sim.rebuilds.listsHistory = false;
         sim.network.cut(Network.host(last), Network.host(db2));
         sim.operator.prefer(db2);
         db1.kill();
         sim.expect("db2 is published", 20_000, () -> sim.master() == db2);
-        db1.restart(true);
+        SimServer copy = sim.db(rebuilt);
+        if (copy == db1) {
+            db1.restart(true);
+        }
         sim.run(30_000);
         heliograph("acknowledge orders");
-        heliograph("rebuild orders " + db1.address());
+        heliograph("rebuild orders " + copy.address());
         sim.expect(
                 "the rebuild ends",
                 20_000,
                 () -> sim.cluster().roles().rebuilding().isEmpty());
         sim.expect("the cluster is ready", 20_000, liveness::isReady);
-
-        db2.kill();
-
-        sim.expect("db1 is published", 20_000, () -> sim.master() == db1);
+        return copy;
     }
 
     @Test

@@ -417,9 +417,12 @@ public record ServerStatus(
     }
 
     /**
-     * Those of the given transactions that this MariaDB server does not list, although its {@link #history} reaches
-     * back before them. Empty for MySQL. A replica that was restored from a backup lists nothing before the backup's
-     * position, so the history counts from its oldest entry of another origin. Without one, it counts as complete.
+     * Those of the given transactions that this MariaDB server certainly lacks: it does not list them, although its
+     * {@link #history} has an older entry. Empty for MySQL.
+     *
+     * <p>A server that was restored from a backup lists nothing before the backup's position, so it may have older
+     * transactions without listing them. Its history is therefore trusted only from the oldest entry that another
+     * server wrote. If there is no such entry, the whole history is trusted.
      */
     public GtidSet missingFromHistory(GtidSet transactions) {
         GtidSet missing = history.isEmpty() ? GtidSet.NONE : transactions.subtract(executed());

@@ -91,8 +91,8 @@ public final class KnownServers {
     }
 
     /**
-     * The known servers, as the Raft log has recorded them. Their statuses are unknown after the list of servers has
-     * changed.
+     * The known servers, as the Raft log has recorded them. The status of a server is unknown after the operator has
+     * accepted its data.
      */
     public static Map<HostPort, ServerStatus> knownFromLog(RegisteredCluster cluster) {
         Monitoring monitoring = cluster.monitoring().orElseThrow();

@@ -104,6 +104,10 @@ public final class Advice {
                 + ". If both servers are down, start the master first.");
     }
 
+    public static Remedy catchUp(HostPort replica) {
+        return Remedy.of("Let " + replica + " catch up. If it cannot, rebuild it.");
+    }
+
     public static Remedy checkMaster(HostPort master) {
         return Remedy.of(
                 "Connect to " + master

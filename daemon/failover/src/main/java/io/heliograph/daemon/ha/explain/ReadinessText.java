@@ -133,6 +133,11 @@ public final class ReadinessText {
                 + ", so that a failure cannot be told from a network partition";
     }
 
+    public static String listsOldTransactionsOf(HostPort replica, HostPort candidate) {
+        return replica + " lists old transactions of " + candidate + ", and the nodes cannot prove that " + candidate
+                + " has restored them from its backup";
+    }
+
     public static String stillConnected(HostPort replica) {
         return replica + " is still connected to the master, which may be alive";
     }

@@ -39,6 +39,7 @@ import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -159,6 +160,7 @@ public final class FailoverPlan {
             blockers.add(Holds.unprotected(cluster, force(request.candidate())));
         }
         blockers.addAll(shortfall());
+        blockers.addAll(staleReplicaBlockers());
         blockers.addAll(needsSemiSyncSet ? doubtsThatBreakProof(this::doubtAbout) : List.of());
         unseenReplicas()
                 .filter(server -> blockers.stream().noneMatch(each -> server.equals(each.server())))
@@ -459,20 +461,48 @@ public final class FailoverPlan {
         if (server.equals(master) || candidate.retrieved().contains(needed)) {
             return candidate.retrieved().contains(needed);
         }
-        // a replica skips transactions with its own id, so it can lack those although its position is later
-        GtidSet unlisted = unlistedOn(server, holder);
-        return candidate.retrieved().contains(needed.subtract(unlisted.subtract(unlisted.of(candidate.id()))));
+        GtidSet fromBackup =
+                Divergence.unlistedOn(server, holder, cluster, view).subtract(unprovenOwnWrites(server, holder));
+        return candidate.retrieved().contains(needed.subtract(fromBackup));
     }
 
     /**
-     * The transactions of another server that are older than all that a MariaDB candidate lists. The candidate is
-     * assumed to have them from a backup.
+     * The transactions of a holder that the candidate itself wrote, and no longer lists. A replica skips transactions
+     * with its own id. So it can lack those although it has passed them.
      */
-    private GtidSet unlistedOn(HostPort candidate, HostPort other) {
-        boolean hasMariaDbHistory = !at(candidate).server().history().isEmpty();
-        return hasMariaDbHistory && isConsistent(candidate) && isConsistent(other)
-                ? Divergence.against(candidate, cluster, view).acceptedButUnlisted(other)
-                : GtidSet.NONE;
+    private GtidSet unprovenOwnWrites(HostPort candidate, HostPort holder) {
+        return Divergence.unlistedOn(candidate, holder, cluster, view)
+                .of(at(candidate).server().id());
+    }
+
+    /**
+     * While the master writes, a candidate is expected to receive all that it lacks. It never receives its own writes,
+     * so a stale replica that lists those would block the failover.
+     *
+     * @return empty if the failover could promote another candidate
+     */
+    private List<Blocker> staleReplicaBlockers() {
+        if (!situation.isMasterStillWriting() || mayLoseData()) {
+            return List.of();
+        }
+        List<Blocker> blockers = new ArrayList<>();
+        Set<HostPort> affected = new HashSet<>();
+        List<HostPort> candidates = possibleCandidates();
+        for (HostPort candidate : candidates) {
+            for (HostPort holder : holders) {
+                if (!unprovenOwnWrites(candidate, holder).isEmpty()) {
+                    affected.addAll(List.of(candidate, holder));
+                    blockers.add(new Blocker(
+                            Kind.POSSIBLE_DATA_LOSS,
+                            holder,
+                            ReadinessText.listsOldTransactionsOf(holder, candidate),
+                            Advice.catchUp(holder)));
+                }
+            }
+        }
+        boolean hasOtherCandidate = candidates.stream()
+                .anyMatch(server -> !affected.contains(server) && at(server).receiving());
+        return hasOtherCandidate ? List.of() : blockers;
     }
 
     private boolean isWithinLossLimit(HostPort server) {
@@ -591,7 +621,7 @@ public final class FailoverPlan {
             GtidSet held = at(server).server().retrieved().subtract(at(server).errant());
             seen = seen.union(held.of(masterId));
             if (isConsistent(server)) {
-                seen = seen.union(held.subtract(unlistedOn(candidate, server)));
+                seen = seen.union(held.subtract(Divergence.unlistedOn(candidate, server, cluster, view)));
             }
         }
         return seen;

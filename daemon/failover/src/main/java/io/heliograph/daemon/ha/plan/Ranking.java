@@ -2,11 +2,13 @@ package io.heliograph.daemon.ha.plan;
 
 import io.heliograph.command.Placement;
 import io.heliograph.daemon.db.Flavor;
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.OrdinaryProgress;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.topology.Divergence;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.Collection;
@@ -91,12 +93,18 @@ public record Ranking(RegisteredCluster cluster, ClusterView view) implements Co
         ProbeResult master = view.get(cluster.master().address());
         return master.writable()
                 ? 0
-                : view.results()
-                        .mapToLong(other -> other.server()
-                                .retrieved()
-                                .subtract(status(server).retrieved())
-                                .size())
+                : view.servers().keySet().stream()
+                        .mapToLong(other -> missingOn(server, other).size())
                         .sum();
+    }
+
+    /**
+     * Leaves out the transactions that a backup has probably restored, including the server's own. Otherwise a stale
+     * replica, which certainly lacks all newer ones, could rank first.
+     */
+    private GtidSet missingOn(HostPort server, HostPort other) {
+        GtidSet missing = status(other).retrieved().subtract(status(server).retrieved());
+        return missing.isEmpty() ? missing : missing.subtract(Divergence.unlistedOn(server, other, cluster, view));
     }
 
     private Placement placement() {

@@ -13,6 +13,7 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -289,7 +290,21 @@ public final class Divergence {
         return held;
     }
 
-    /** A server's accepted transactions that the master does not list, because it was restored from a backup. */
+    /**
+     * The transactions of another server that a MariaDB candidate does not list, and is assumed to have from a backup.
+     * Empty for MySQL, which lists every transaction, and unless the log calls both servers consistent.
+     */
+    public static GtidSet unlistedOn(HostPort candidate, HostPort other, RegisteredCluster cluster, ClusterView view) {
+        boolean isMariaDb = !view.get(candidate).server().history().isEmpty();
+        boolean areConsistent = Stream.of(candidate, other)
+                .allMatch(server -> cluster.roles().of(server).verdict() instanceof Verdict.Consistent);
+        return isMariaDb && areConsistent ? against(candidate, cluster, view).acceptedButUnlisted(other) : GtidSet.NONE;
+    }
+
+    /**
+     * The transactions in a server's position that the log has accepted, and that are older than all that the master
+     * lists. A MariaDB master that was restored from a backup lists nothing before the backup's position.
+     */
     public GtidSet acceptedButUnlisted(HostPort server) {
         GtidSet unlisted = view.get(server).server().retrieved().subtract(masterStatus.executed());
         GtidSet olderThanHistory = unlisted.subtract(masterStatus.missingFromHistory(unlisted));

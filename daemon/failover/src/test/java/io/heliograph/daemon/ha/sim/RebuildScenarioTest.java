@@ -26,6 +26,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("simulation")
 class RebuildScenarioTest extends Scenario {
 
+    private Runnable reconnectStaleReplicas;
+
     private static Setup three(String version) {
         return Setup.semiSync(version, 3).timing(1_400, 0).rebuild();
     }
@@ -874,16 +876,29 @@ class RebuildScenarioTest extends Scenario {
 
     @Test
     void when_a_replica_of_the_set_is_older_than_the_backup_of_the_candidate_then_the_failover_proceeds() {
-        SimServer copy = rebuildBesideStaleReplica(4, 3);
+        SimServer copy = rebuildBesideStaleReplicas(Setup.semiSync(MARIADB, 4), 3);
+        sim.expect("the cluster is ready", 20_000, liveness::isReady);
 
         db2.kill();
 
-        sim.expect("db3 is published", 20_000, () -> sim.master() == copy);
+        expectMaster(copy, 20_000);
+    }
+
+    @Test
+    void when_two_replicas_are_older_than_the_backup_of_a_third_then_the_last_resort_names_the_third() {
+        SimServer copy = rebuildBesideStaleReplicas(Setup.asynchronous(MARIADB, 5), 3);
+        sim.network.cut(Network.host(copy), Network.host(db2));
+        sim.run(10_000);
+
+        db2.kill();
+        sim.run(10_000);
+
+        assertThat(lastResort()).isEqualTo("heliograph failover orders --candidate db3:3306 --force");
     }
 
     @Test
     void when_only_a_stale_replica_lists_the_transactions_that_the_candidate_wrote_then_the_failover_waits() {
-        rebuildBesideStaleReplica(3, 1);
+        rebuildBesideStaleReplicas(Setup.semiSync(MARIADB, 3), 1);
 
         db2.kill();
 
@@ -891,11 +906,31 @@ class RebuildScenarioTest extends Scenario {
         assertThat(sim.status().message()).contains("db3:3306 has transactions that db1:3306 lacks");
     }
 
-    /** Afterwards, db2 is the master, and the last server has received nothing from it. */
-    private SimServer rebuildBesideStaleReplica(int servers, int rebuilt) {
-        start(Setup.semiSync(MARIADB, servers).rebuild());
+    @Test
+    void when_a_stale_replica_would_block_the_failover_then_the_cluster_is_not_ready_until_it_has_caught_up() {
+        rebuildBesideStaleReplicas(Setup.semiSync(MARIADB, 3), 1);
+        assertThat(awaitText(Condition.FAILOVER_UNAVAILABLE, 90_000))
+                .contains("db3:3306 lists old transactions of db1:3306", "Let db3:3306 catch up");
+        sim.expectAlways("the cluster is not ready", 10_000, () -> !liveness.isReady());
+
+        reconnectStaleReplicas.run();
+        sim.expect("the cluster is ready", 90_000, liveness::isReady);
+        sim.operator.prefer(db1);
+        db2.kill();
+
+        expectMaster(db1, 20_000);
+    }
+
+    /** Afterwards, db2 is the master. The servers after db2 and the rebuilt one have received nothing from it. */
+    private SimServer rebuildBesideStaleReplicas(Setup setup, int rebuilt) {
+        start(setup.rebuild());
         sim.rebuilds.listsHistory = false;
-        sim.network.cut(Network.host(last), Network.host(db2));
+        sim.run(120_000); // the first master writes more than the second
+        List<Integer> stale = sim.servers.all().stream()
+                .skip(Math.max(2, rebuilt))
+                .map(Network::host)
+                .toList();
+        reconnectStaleReplicas = sim.network.cut(stale, List.of(Network.host(db2)));
         sim.operator.prefer(db2);
         db1.kill();
         sim.expect("db2 is published", 20_000, () -> sim.master() == db2);
@@ -910,7 +945,7 @@ class RebuildScenarioTest extends Scenario {
                 "the rebuild ends",
                 20_000,
                 () -> sim.cluster().roles().rebuilding().isEmpty());
-        sim.expect("the cluster is ready", 20_000, liveness::isReady);
+        sim.run(10_000);
         return copy;
     }
 

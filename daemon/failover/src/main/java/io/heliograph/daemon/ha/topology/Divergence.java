@@ -295,10 +295,12 @@ public final class Divergence {
      * Empty for MySQL, which lists every transaction, and unless the log calls both servers consistent.
      */
     public static GtidSet unlistedOn(HostPort candidate, HostPort other, RegisteredCluster cluster, ClusterView view) {
-        boolean isMariaDb = !view.get(candidate).server().history().isEmpty();
+        boolean hasHistory = !view.get(candidate).server().history().isEmpty();
         boolean areConsistent = Stream.of(candidate, other)
                 .allMatch(server -> cluster.roles().of(server).verdict() instanceof Verdict.Consistent);
-        return isMariaDb && areConsistent ? against(candidate, cluster, view).acceptedButUnlisted(other) : GtidSet.NONE;
+        return hasHistory && areConsistent
+                ? against(candidate, cluster, view).acceptedButUnlisted(other)
+                : GtidSet.NONE;
     }
 
     /**

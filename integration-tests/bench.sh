@@ -11,7 +11,9 @@
 #                      "dark" for 300 clusters that lose the leader's data centre with a third of the masters,
 #                      "work" for the round trips, logins and log entries of single operations, "capacity" for
 #                      false conditions with M monitored clusters, "growth" for groups of 100 clusters up to M,
-#                      "etcd" and "kubernetes" for these stores; default: the first three
+#                      "etcd" and "kubernetes" for these stores; default: the first three. Two parts use nodes from
+#                      "heliograph init", with TLS and tokens: "hook" for heliograph-publish with real MariaDB servers,
+#                      also with a frozen node, and "bulk" for 1,000 clusters, republished and published separately
 #   --one-core         in "failovers" and "dark", confine all processes to one core after the set-up
 #   --max-gap SECONDS  in those parts, fail if this time passes between two finished failovers
 #   --timeout SECONDS  limit of each long step, such as an apply or the failovers; 600 by default
@@ -23,7 +25,7 @@
 # Prints a Markdown table to standard output, also after a timeout, and progress to standard error. The exit code is 1
 # if a part has failed with the current build, and 2 if the benchmark cannot start. The nodes get HELIOGRAPH_JAVA_OPTS.
 # Needs a JDK 17 or newer, a Consul on the PATH or in CONSUL (see install-servers.sh), and Maven unless --no-build is
-# given.
+# given. The part "hook" also needs MariaDB and curl.
 set -uo pipefail
 
 here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
@@ -71,8 +73,8 @@ done
 [[ "$clusters" =~ ^[0-9]{1,6}(,[0-9]{1,6})?$ ]] || fail "--clusters must be a number, or two separated by a comma, not '$clusters'"
 [[ "$publishes" =~ ^[1-9][0-9]{0,4}$ ]] || fail "--publishes must be a number, not '$publishes'"
 
-[[ "$parts," =~ ^((single|mass|detected|monitoring|failovers|dark|work|capacity|growth|etcd|kubernetes),)+$ ]] ||
-  fail "--parts must be single, mass, detected, monitoring, failovers, dark, work, capacity, growth, etcd or kubernetes, not '$parts'"
+[[ "$parts," =~ ^((single|mass|hook|bulk|detected|monitoring|failovers|dark|work|capacity|growth|etcd|kubernetes),)+$ ]] ||
+  fail "--parts must be single, mass, hook, bulk, detected, monitoring, failovers, dark, work, capacity, growth, etcd or kubernetes, not '$parts'"
 # shellcheck source=former-build.sh
 . "$here/former-build.sh"
 [ -z "$former" ] || require_commit "$former"

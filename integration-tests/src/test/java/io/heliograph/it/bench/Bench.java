@@ -13,12 +13,11 @@ import io.heliograph.it.daemon.Stores;
 import io.heliograph.it.servers.ConsulServer;
 import io.heliograph.it.servers.KubernetesApiServer;
 import io.heliograph.it.servers.ProcessLogs;
+import io.heliograph.testing.FreePorts;
 import java.io.IOException;
-import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -29,6 +28,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -47,9 +47,9 @@ import org.awaitility.Awaitility;
  * writes.
  */
 public final class Bench implements AutoCloseable {
-    private static final List<String> IDS = List.of("dc1", "dc2", "dc3");
+    static final List<String> IDS = List.of("dc1", "dc2", "dc3");
     static final Duration TIMEOUT = Duration.ofSeconds(Long.getLong("bench.timeout", 600));
-    private static final String JAVA_OPTIONS = "HELIOGRAPH_JAVA_OPTS";
+    static final String JAVA_OPTIONS = "HELIOGRAPH_JAVA_OPTS";
     private static final int DARK_FLEET = 300;
     private static final int CLIENTS = 8;
     private static final int MASS = 1_000;
@@ -78,11 +78,21 @@ public final class Bench implements AutoCloseable {
     Bench(Report report, Map<String, Object> topology) {
         this.report = report;
         for (String id : IDS) {
-            consuls.put(id, ConsulServer.start(id));
+            consuls.put(id, startConsul(id));
         }
         var builder = groupBuilder().topology(topology);
         consuls.forEach((id, consul) -> builder.storeFor(id, Stores.consul("consul", consul)));
         group = builder.start();
+    }
+
+    /** Short aliases would make transactions smaller than they are in practice. */
+    static String alias(int cluster) {
+        return String.format(Locale.ROOT, "cluster-%05d", cluster);
+    }
+
+    /** A Consul that accepts the connections of a {@link Burst}; its default limit is 200 from one address. */
+    static ConsulServer startConsul(String id) {
+        return ConsulServer.start(id, FreePorts.next(), "", List.of("limits { http_max_conns_per_client = 10000 }"));
     }
 
     /** Nodes that log their garbage collections, and get the JVM options of this process's environment. */
@@ -112,6 +122,8 @@ public final class Bench implements AutoCloseable {
             switch (part) {
                 case "single" -> runs.put(part, () -> measureSingle(report, counts, publishes));
                 case "mass" -> runs.put(part, () -> measureMass(report, most));
+                case "hook" -> runs.put(part, () -> HookBench.measure(report));
+                case "bulk" -> runs.put(part, () -> BulkBench.measure(report, Math.min(most, MASS)));
                 case "growth" -> runs.put(part, () -> measureGrowth(report, most));
                 case "detected", "monitoring" -> runs.put(
                         "monitored", () -> measureMonitored(report, Math.min(most, MASS), parts));
@@ -190,7 +202,7 @@ public final class Bench implements AutoCloseable {
         try (Bench bench = new Bench(report, Map.of())) {
             bench.measureNewGroup();
             bench.measureCommand(number -> List.of("status"));
-            bench.measureCommand(number -> List.of("publish", "c0", "127.0.0.2:" + (1 + number)));
+            bench.measureCommand(number -> List.of("publish", alias(0), "127.0.0.2:" + (1 + number)));
             for (int count : counts) {
                 bench.measurePublish(count);
             }
@@ -218,7 +230,7 @@ public final class Bench implements AutoCloseable {
         System.err.println("bench: " + text);
     }
 
-    private static void checkTimeout(long startedNanos, String what) {
+    static void checkTimeout(long startedNanos, String what) {
         if (seconds(startedNanos) > TIMEOUT.toSeconds()) {
             throw new IllegalStateException(what + " after " + TIMEOUT.toSeconds() + " s");
         }
@@ -237,11 +249,11 @@ public final class Bench implements AutoCloseable {
                 .<Callable<Void>>mapToObj(client -> () -> {
                     HeliographNode leader = leader();
                     for (int i = client; i < count; i += CLIENTS) {
-                        JsonResponse response = leader.put("/v1/clusters/c" + i, Map.of("master", "127.0.0.1:3306"));
+                        JsonResponse response = leader.put("/v1/clusters/" + alias(i), Map.of("master", "127.0.0.1:3306"));
                         while (response.status() >= 500) {
-                            checkTimeout(started, "c" + i + " is not registered");
+                            checkTimeout(started, alias(i) + " is not registered");
                             leader = leader();
-                            response = leader.put("/v1/clusters/c" + i, Map.of("master", "127.0.0.1:3306"));
+                            response = leader.put("/v1/clusters/" + alias(i), Map.of("master", "127.0.0.1:3306"));
                         }
                         response.orThrow();
                     }
@@ -327,9 +339,9 @@ public final class Bench implements AutoCloseable {
      */
     private double[] publishes(int count, Duration pause, DoubleConsumer responses) throws Exception {
         HeliographNode leader = leader();
-        return secondsUntilVisible("mysql/master/c0", count, pause, master -> {
+        return secondsUntilVisible("mysql/master/" + alias(0), count, pause, master -> {
             long started = System.nanoTime();
-            leader.put("/v1/clusters/c0/master", Map.of("master", master)).orThrow();
+            leader.put("/v1/clusters/" + alias(0) + "/master", Map.of("master", master)).orThrow();
             responses.accept(seconds(started));
         });
     }
@@ -366,17 +378,14 @@ public final class Bench implements AutoCloseable {
             keys[i] = rawPublish(count, Writes.KEYS);
             services[i] = rawPublish(count, Writes.KEYS_AND_SERVICE);
             HeliographNode leader = leader();
-            long former = consuls.get("dc1").entries("mysql/master/").values().stream()
-                    .mapToLong(ConsulServer.Stored::flags)
-                    .max()
-                    .orElseThrow();
+            long former = lastRevision(consuls.get("dc1"));
             Duration before = cpuOfNodes();
             long started = System.nanoTime();
             submitAll(leader);
             responses[i] = seconds(started);
             ours[i] = secondsUntil(started, 5 * count, entry -> entry.flags() > former);
             used = used.plus(cpuOfNodes().minus(before));
-            verifyServices(count, former);
+            verifyServices(consuls.values(), count, former);
         }
         String title = "publish " + count + " clusters (five keys each) in three data centres, median of " + ROUNDS;
         report.add(title, median(ours), median(keys));
@@ -385,12 +394,19 @@ public final class Bench implements AutoCloseable {
         report.add("… CPU time of the three nodes, until 3 s later", Report.format(used.toNanos() / 1e9 / ROUNDS));
     }
 
+    static long lastRevision(ConsulServer consul) {
+        return consul.entries("mysql/master/").values().stream()
+                .mapToLong(ConsulServer.Stored::flags)
+                .max()
+                .orElseThrow();
+    }
+
     /**
      * Checks that each Consul has a newer service for each cluster: the nodes write keys without one if the catalog
      * fails.
      */
-    private void verifyServices(int count, long former) throws IOException {
-        for (ConsulServer consul : consuls.values()) {
+    static void verifyServices(Collection<ConsulServer> consuls, int count, long former) throws IOException {
+        for (ConsulServer consul : consuls) {
             JsonNode node = new ObjectMapper().readTree(consul.call("GET", "/v1/catalog/node/heliograph-masters", ""));
             long current = node.findValues("revision").stream()
                     .filter(revision -> revision.asLong() > former)
@@ -401,7 +417,7 @@ public final class Bench implements AutoCloseable {
         }
     }
 
-    private static double median(double[] values) {
+    static double median(double[] values) {
         return Report.percentile(values, 0.5);
     }
 
@@ -413,15 +429,7 @@ public final class Bench implements AutoCloseable {
 
     /** Seconds to write the same clusters to the three Consuls in parallel, without Heliograph. */
     double rawPublish(int count, Writes writes) {
-        List<RawConsul> all = rawClients(writes);
-        long started = System.nanoTime();
-        inParallel(all.stream()
-                .<Callable<Void>>map(each -> () -> {
-                    each.publish(count);
-                    return null;
-                })
-                .toList());
-        return seconds(started);
+        return RawConsul.publishInAll(consuls.values(), count, writes);
     }
 
     /**
@@ -518,7 +526,7 @@ public final class Bench implements AutoCloseable {
         progress(callers + " callers, " + count + " publishes each");
         HeliographNode leader = leader();
         double ours = secondsPerCall(callers, count, (caller, master) -> leader.put(
-                        "/v1/clusters/c" + caller + "/master?wait=all", Map.of("master", master))
+                        "/v1/clusters/" + alias(caller) + "/master?wait=all", Map.of("master", master))
                 .orThrow());
         List<RawConsul> all = rawClients(Writes.KEYS);
         double raw = secondsPerCall(
@@ -526,7 +534,7 @@ public final class Bench implements AutoCloseable {
                 count,
                 (caller, master) -> inParallel(all.stream()
                         .<Callable<Void>>map(each -> () -> {
-                            each.publishOne("raw/" + caller, master);
+                            each.publishOne(RawConsul.head(caller), master);
                             return null;
                         })
                         .toList()));
@@ -597,39 +605,22 @@ public final class Bench implements AutoCloseable {
         progress(count + " publishes at once");
         List<URI> nodes = group.nodes().stream().map(HeliographNode::httpUri).toList();
         String master = "127.0.0.1:4444";
-        int refused = 0;
+        Burst burst = new Burst(Burst.publishes(nodes, count, master));
         long started = System.nanoTime();
-        Map<Integer, Socket> calls = new LinkedHashMap<>();
-        for (int i = 0; i < count; i++) {
-            calls.put(i, call(nodes.get(i % nodes.size()), i, master));
-        }
-        while (!calls.isEmpty()) {
-            checkTimeout(started, calls.size() + " publishes are not accepted");
-            Map<Integer, Socket> repeated = new LinkedHashMap<>();
-            for (Map.Entry<Integer, Socket> each : calls.entrySet()) {
-                try (Socket call = each.getValue()) {
-                    String response = new String(call.getInputStream().readNBytes(12), StandardCharsets.US_ASCII);
-                    if (!response.endsWith("200")) {
-                        int cluster = each.getKey();
-                        repeated.put(cluster, call(nodes.get((cluster + ++refused) % nodes.size()), cluster, master));
-                    }
-                }
-            }
-            calls = repeated;
-        }
-        double accepted = seconds(started);
+        double accepted = burst.send();
         double visible = secondsUntil(started, count, entry -> entry.value().equals(master));
         report.add(
                 count + " publishes at once, until the last is accepted",
-                String.format("%.2f s, %d calls refused", accepted, refused));
-        report.add("… until all are in all three Consuls", visible, rawPublish(count, Writes.KEYS));
+                String.format("%.2f s, %d calls refused", accepted, burst.refused()));
+        report.add(
+                "… until all are in all three Consuls, compared with separate transactions",
+                visible,
+                RawConsul.separateTransactions(consuls.values(), count, Writes.KEYS_AND_SERVICE).send());
     }
 
     /** Seconds from a time until {@code count} keys are new in each Consul. */
     double secondsUntil(long started, int count, Predicate<ConsulServer.Stored> isNew) throws Exception {
-        Predicate<ConsulServer> isComplete = consul ->
-                consul.entries("mysql/master/").values().stream().filter(isNew).count() == count;
-        return (LastWrite.awaitNanos(consuls.values(), isComplete, TIMEOUT) - started) / 1e9;
+        return LastWrite.secondsUntil(consuls.values(), started, count, isNew);
     }
 
     /** What a group of this many clusters costs while nothing happens, and when a node restarts. */
@@ -671,23 +662,11 @@ public final class Bench implements AutoCloseable {
         return processOf(node).info().totalCpuDuration().orElseThrow();
     }
 
-    private static Socket call(URI node, int cluster, String master) throws IOException {
-        Socket socket = new Socket(node.getHost(), node.getPort());
-        socket.setSoTimeout(Math.toIntExact(TIMEOUT.toMillis()));
-        String body = "{\"master\":\"" + master + "\"}";
-        socket.getOutputStream()
-                .write(("PUT /v1/clusters/c" + cluster + "/master HTTP/1.1\r\nHost: " + node.getAuthority()
-                                + "\r\nContent-Type: application/json\r\nConnection: close\r\nContent-Length: "
-                                + body.length() + "\r\n\r\n" + body)
-                        .getBytes(StandardCharsets.US_ASCII));
-        return socket;
-    }
-
     private void measurePublishAfterRestart(int count) throws Exception {
         progress("a publish after a restart with " + count + " clusters");
         HeliographNode node = group.others(leader()).get(0);
-        try (HeadWatch own = new HeadWatch(consuls.get(node.id()), "mysql/master/c0");
-                HeadWatch other = new HeadWatch(consuls.get(leader().id()), "mysql/master/c0")) {
+        try (HeadWatch own = new HeadWatch(consuls.get(node.id()), "mysql/master/" + alias(0));
+                HeadWatch other = new HeadWatch(consuls.get(leader().id()), "mysql/master/" + alias(0))) {
             node.kill9();
             long restarted = System.nanoTime();
             node.launch();
@@ -698,7 +677,7 @@ public final class Bench implements AutoCloseable {
                     .until(() ->
                             node.get("/v1/node").orThrow().path("delivering").asBoolean());
             long started = System.nanoTime();
-            leader().put("/v1/clusters/c0/master", Map.of("master", "127.0.0.1:5555"))
+            leader().put("/v1/clusters/" + alias(0) + "/master", Map.of("master", "127.0.0.1:5555"))
                     .orThrow();
             report.add(
                     "a publish right after a restart with " + count + " clusters, in that data centre",

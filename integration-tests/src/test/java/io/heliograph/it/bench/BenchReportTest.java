@@ -64,11 +64,11 @@ class BenchReportTest {
                 GC(7) Pause Full (Allocation Failure) 230M->120M(400M) 912.345ms
                 GC(8) Concurrent Mark Cycle 2000.123ms
                 Leader is dc2, term 4
-                Condition of o1 is committing-alone: text
-                Condition of o1 is failover-unavailable: text
+                Condition of cluster-00001 is committing-alone: text
+                Condition of cluster-00001 is failover-unavailable: text
                 """);
         logs.endPhase(report, "the set-up");
-        log.append("Leader is dc2, term 4\nCondition of o1 is none: text\n");
+        log.append("Leader is dc2, term 4\nCondition of cluster-00001 is none: text\n");
         logs.endPhase(report, "the failovers");
 
         assertThat(table().lines().skip(2).map(row -> row.split("\\|", -1)[2].strip()))

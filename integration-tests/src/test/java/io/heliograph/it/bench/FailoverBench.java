@@ -137,7 +137,7 @@ final class FailoverBench {
                             .toList(),
                     clusters.stream()
                             .filter(cluster -> accepting[cluster] == 0)
-                            .map(cluster -> "o" + cluster)
+                            .map(Bench::alias)
                             .toList(),
                     Bench.seconds(outage.startedNanos));
             if (times.unfinished().isEmpty() || times.end() > Bench.TIMEOUT.toSeconds()) {

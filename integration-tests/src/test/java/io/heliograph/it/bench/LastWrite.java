@@ -24,8 +24,17 @@ final class LastWrite {
 
     private LastWrite() {}
 
+    /** Seconds from a {@link System#nanoTime} until {@code count} keys of the nodes are new in each Consul. */
+    static double secondsUntil(
+            Collection<ConsulServer> consuls, long started, int count, Predicate<ConsulServer.Stored> isNew)
+            throws IOException, InterruptedException {
+        Predicate<ConsulServer> isComplete = consul ->
+                consul.entries("mysql/master/").values().stream().filter(isNew).count() == count;
+        return (awaitNanos(consuls, isComplete, Bench.TIMEOUT) - started) / 1e9;
+    }
+
     /** Returns the {@link System#nanoTime} at which the write was seen that made the last Consul complete. */
-    static long awaitNanos(Collection<ConsulServer> consuls, Predicate<ConsulServer> isComplete, Duration timeout)
+    private static long awaitNanos(Collection<ConsulServer> consuls, Predicate<ConsulServer> isComplete, Duration timeout)
             throws IOException, InterruptedException {
         long started = System.nanoTime();
         long changed = started;

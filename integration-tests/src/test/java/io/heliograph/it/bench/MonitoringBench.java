@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
-/** Measures three nodes that monitor clusters of {@link FakeDatabases}, named {@code o0}, {@code o1} and so on. */
+/** Measures three nodes that monitor clusters of {@link FakeDatabases}. */
 final class MonitoringBench implements AutoCloseable {
 
     /** How long a failover tool needs to notice a dead master. */
@@ -65,8 +65,8 @@ final class MonitoringBench implements AutoCloseable {
     String apply(boolean isAutomatic, BiFunction<Integer, Integer, String> server) throws IOException {
         progress("applying " + count + " clusters");
         String clusters = IntStream.range(0, count)
-                .mapToObj(i -> "  o%d: { servers: ['%s', '%s', '%s'], auto-failover: %s }\n"
-                        .formatted(i, server.apply(i, 1), server.apply(i, 2), server.apply(i, 3), isAutomatic))
+                .mapToObj(i -> "  %s: { servers: ['%s', '%s', '%s'], auto-failover: %s }\n"
+                        .formatted(Bench.alias(i), server.apply(i, 1), server.apply(i, 2), server.apply(i, 3), isAutomatic))
                 .collect(Collectors.joining());
         Path file = Files.writeString(Files.createTempFile("clusters", ".yaml"), "clusters:\n" + clusters);
         long started = System.nanoTime();
@@ -130,7 +130,7 @@ final class MonitoringBench implements AutoCloseable {
         progress("monitored masters die, one at a time, then all");
         double[] single = new double[Math.min(Bench.SAMPLES, count)];
         for (int i = 0; i < single.length; i++) {
-            List<HeadWatch> watches = bench.watch("mysql/master/o" + i);
+            List<HeadWatch> watches = bench.watch("mysql/master/" + Bench.alias(i));
             databases.order(Order.STOP_MASTER, i, i + 1);
             // at different moments between two probes
             Thread.sleep(PROMOTION.toMillis() + 23L * i);
@@ -171,7 +171,7 @@ final class MonitoringBench implements AutoCloseable {
         countWork("one set-up of automatic failover", () -> apply(true));
         for (int candidate : new int[] {2, 1}) {
             countWork(candidate == 2 ? "one switchover, with its preflight checks" : "… and back", () -> bench.leader()
-                    .post("/v1/clusters/o0/switchover", Map.of("candidate", FakeDatabases.address(0, candidate)))
+                    .post("/v1/clusters/" + Bench.alias(0) + "/switchover", Map.of("candidate", FakeDatabases.address(0, candidate)))
                     .orThrow());
         }
         countWork("one automatic failover", () -> {
@@ -197,7 +197,7 @@ final class MonitoringBench implements AutoCloseable {
                 .ignoreException(NoResponseException.class)
                 .until(() -> {
                     while (next.get() < count
-                            && node.get("/v1/clusters/o" + next)
+                            && node.get("/v1/clusters/" + Bench.alias(next.get()))
                                     .body()
                                     .findPath("protected")
                                     .asBoolean()) {

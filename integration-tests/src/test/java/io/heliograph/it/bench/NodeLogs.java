@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 final class NodeLogs {
 
     /** The groups are the alias and the kind. */
-    static final Pattern CONDITION = Pattern.compile("Condition of (o\\d+) is (?!none)([a-z-]+): .*");
+    static final Pattern CONDITION = Pattern.compile("Condition of (cluster-\\d+) is (?!none)([a-z-]+): .*");
 
     private static final Pattern TERM = Pattern.compile("Leader is \\S+, term (\\d+)");
     private static final Pattern PAUSE = Pattern.compile("GC\\(\\d+\\) .*Pause .* (\\d+)[.,]\\d+ms");

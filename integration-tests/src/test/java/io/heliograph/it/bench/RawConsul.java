@@ -13,9 +13,11 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** Minimal client that measures the raw limit: it writes the same keys to the same Consul and compares nothing. */
@@ -27,7 +29,7 @@ final class RawConsul {
     }
 
     /** Head of the keys of a cluster. */
-    static final String SINGLE_HEAD = "raw/one";
+    static final String SINGLE_HEAD = "raw/single/" + Bench.alias(0);
 
     /** Consul's limit of operations per transaction. */
     private static final int MAX_OPERATIONS = 64;
@@ -54,11 +56,43 @@ final class RawConsul {
         }
     }
 
+    static String head(int cluster) {
+        return "raw/master/" + Bench.alias(cluster);
+    }
+
+    /** Returns the seconds for {@link #publish} in all Consuls in parallel. */
+    static double publishInAll(Collection<ConsulServer> consuls, int clusters, Writes writes) {
+        List<Callable<Void>> tasks = consuls.stream()
+                .map(consul -> new RawConsul(consul, writes))
+                .<Callable<Void>>map(client -> () -> {
+                    client.publish(clusters);
+                    return null;
+                })
+                .toList();
+        long started = System.nanoTime();
+        Bench.inParallel(tasks);
+        return Bench.seconds(started);
+    }
+
+    /** Prepares one transaction for each cluster and Consul. */
+    static Burst separateTransactions(Collection<ConsulServer> consuls, int clusters, Writes writes) {
+        List<Burst.Put> puts = new ArrayList<>();
+        for (ConsulServer consul : consuls) {
+            RawConsul client = new RawConsul(consul, writes);
+            URI uri = URI.create(consul.url() + "/v1/txn");
+            for (int i = 0; i < clusters; i++) {
+                puts.add(new Burst.Put(
+                        uri, JSON.valueToTree(client.set(head(i), "127.0.0.1:3306")).toString()));
+            }
+        }
+        return new Burst(puts);
+    }
+
     /** Writes each cluster, in as few transactions as Consul allows, one after the other. */
     void publish(int clusters) {
         List<Map<String, Object>> operations = new ArrayList<>();
         for (int i = 0; i < clusters; i++) {
-            List<Map<String, Object>> next = set("raw/master/c" + i, "127.0.0.1:3306");
+            List<Map<String, Object>> next = set(head(i), "127.0.0.1:3306");
             if (operations.size() + next.size() > MAX_OPERATIONS) {
                 transact(operations);
                 operations.clear();

@@ -69,7 +69,7 @@ final class RawEtcd implements StoreBench.Store, AutoCloseable {
             for (String suffix : SUFFIXES) {
                 transaction.addSuccess(RequestOp.newBuilder()
                         .setRequestPut(PutRequest.newBuilder()
-                                .setKey(ByteString.copyFromUtf8("/raw/master/c" + cluster + suffix))
+                                .setKey(ByteString.copyFromUtf8("/" + RawConsul.head(cluster) + suffix))
                                 .setValue(ByteString.copyFromUtf8("192.0.2.1:" + port))));
             }
             if (cluster == clusters - 1 || transaction.getSuccessCount() + SUFFIXES.size() > MAX_OPERATIONS) {

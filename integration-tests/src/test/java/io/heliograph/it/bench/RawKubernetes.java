@@ -27,7 +27,7 @@ final class RawKubernetes implements StoreBench.Store {
     private static final Pattern VERSION = Pattern.compile("\"resourceVersion\":\"(\\d+)\"");
     private static final String SLICE =
             """
-            {"apiVersion":"discovery.k8s.io/v1","kind":"EndpointSlice","metadata":{"name":"raw%d"},"addressType":"IPv4",
+            {"apiVersion":"discovery.k8s.io/v1","kind":"EndpointSlice","metadata":{"name":"raw-%s"},"addressType":"IPv4",
              "endpoints":[{"addresses":["192.0.2.1"]}],"ports":[{"name":"sql","port":%d}]}""";
 
     private final String namespace;
@@ -120,9 +120,9 @@ final class RawKubernetes implements StoreBench.Store {
     }
 
     private void writeOne(int cluster, int port) {
-        HttpRequest.BodyPublisher body = BodyPublishers.ofString(SLICE.formatted(cluster, port));
+        HttpRequest.BodyPublisher body = BodyPublishers.ofString(SLICE.formatted(Bench.alias(cluster), port));
         HttpRequest.Builder request = cluster < created
-                ? request("/raw" + cluster).PUT(body)
+                ? request("/raw-" + Bench.alias(cluster)).PUT(body)
                 : request("").POST(body);
         try {
             HttpResponse<String> response = http.send(request.build(), BodyHandlers.ofString());

@@ -17,7 +17,6 @@ import java.util.stream.IntStream;
  * watch has reported every change.
  */
 final class StoreBench {
-    private static final List<String> IDS = List.of("dc1", "dc2", "dc3");
     private static final Duration TIMEOUT = Duration.ofMinutes(10);
     private static final Duration PAUSE = Duration.ofMillis(50);
     private static final int ROUNDS = 3;
@@ -50,13 +49,13 @@ final class StoreBench {
     void measure(Report report, String kind, int clusters, int publishes) throws InterruptedException {
         GroupBuilder builder = Bench.groupBuilder();
         for (int i = 0; i < stores.size(); i++) {
-            builder.storeFor(IDS.get(i), stores.get(i).configuration());
+            builder.storeFor(Bench.IDS.get(i), stores.get(i).configuration());
             stores.get(i).watch(changes.get(i)::release);
         }
         try (HeliographGroup group = builder.start()) {
             HeliographNode leader = group.awaitLeader();
             IntConsumer publish = number ->
-                    leader.publish("c" + number, "192.0.2.1:" + ++port).orThrow();
+                    leader.publish(Bench.alias(number), "192.0.2.1:" + ++port).orThrow();
             seconds(clusters, () -> IntStream.range(0, clusters).forEach(publish));
             seconds(clusters, () -> writeToAll(clusters));
             compare(

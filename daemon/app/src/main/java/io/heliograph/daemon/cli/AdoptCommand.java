@@ -48,7 +48,7 @@ final class AdoptCommand extends ClientCommand {
 
     @Override
     public Integer call() {
-        ApiClient api = api();
+        ApiClient api = api().aboutOneNode();
         JsonNode response = readEpochs(api);
         String group = response.path("group").asText();
         long epoch = response.path("epoch").asLong();

@@ -1,6 +1,5 @@
 package io.heliograph.daemon.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.client.ClientCredentials;
 import io.heliograph.daemon.cli.client.Endpoint;
@@ -85,6 +84,8 @@ abstract class ClientCommand extends CliCommand {
             description = "Print each request to standard error.")
     boolean verbose;
 
+    private boolean hasNoted;
+
     ApiClient api() {
         return api(chosenEndpoints());
     }
@@ -115,20 +116,14 @@ abstract class ClientCommand extends CliCommand {
     ApiClient api(List<Endpoint> nodes, Duration requestTimeout) {
         isJson(); // errors of the client use the chosen format
         boolean isVerbose = option(command -> command.verbose ? Boolean.TRUE : null) != null;
-        return new ApiClient(nodes, credentials(), requestTimeout, isVerbose ? console()::printNote : line -> {});
+        return new ApiClient(nodes, credentials(), requestTimeout, isVerbose ? console()::printNote : line -> {})
+                .noting(this::noteOnce);
     }
 
-    /**
-     * Notes on standard error that the node which responded may have missed changes.
-     *
-     * @param read a cluster, an entry, or a list of them
-     */
-    void noteAge(JsonNode read) {
-        JsonNode one = read.isArray() ? read.path(0) : read;
-        if (!one.path("quorum").asBoolean(true)) {
-            console()
-                    .printNote("this node has no quorum: changes after "
-                            + one.path("asOf").asText() + " may be missing");
+    private synchronized void noteOnce(String line) {
+        if (!hasNoted) {
+            hasNoted = true;
+            console().printNote(line);
         }
     }
 

@@ -31,7 +31,7 @@ final class ClusterShowCommand extends ClientCommand {
         JsonNode topology = api.find(ClusterCommand.path(alias) + "/topology");
         boolean isMonitored = !topology.isMissingNode();
         JsonNode cluster = isMonitored ? topology : api.get(ClusterCommand.path(alias));
-        noteAge(cluster);
+
         if (printedAsJson(cluster)) {
             return ExitCodes.DONE;
         }

@@ -64,7 +64,7 @@ final class DebugCommand extends ClientCommand {
     @Override
     public Integer call() {
         Instant now = Instant.now();
-        ApiClient api = api(timeoutOr(TIMEOUT));
+        ApiClient api = api(timeoutOr(TIMEOUT)).aboutOneNode();
         ObjectNode summary = ApiClient.object().put("time", now.toString()).put("cliVersion", Version.TEXT);
         Map<String, JsonNode> entries = new LinkedHashMap<>(Map.of("summary.json", summary));
         try (Progress progress = progress("asking the nodes")) {

@@ -47,7 +47,7 @@ final class KvCommand {
         @Override
         public Integer call() {
             JsonNode entry = api().get(path(key) + (consistent ? "?consistent=true" : ""));
-            noteAge(entry);
+
             return print(entry, () -> {
                 String value = entry.path("value").asText();
                 out().println(console().environment().outIsTerminal() ? SafeText.lines(value) : value);
@@ -116,8 +116,7 @@ final class KvCommand {
         public Integer call() {
             String query = "/v1/kv?prefix=" + ApiClient.encoded(prefix)
                     + (store == null ? "" : "&store=" + ApiClient.encoded(store));
-            JsonNode entries = api().get(query);
-            noteAge(entries);
+            JsonNode entries = (store == null ? api() : api().aboutOneNode()).get(query);
             return print(
                     entries,
                     () -> entries.forEach(entry -> printLine(entry.path("key").asText() + " = "

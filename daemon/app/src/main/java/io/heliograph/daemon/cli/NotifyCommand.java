@@ -22,7 +22,7 @@ final class NotifyCommand extends ClientCommand {
 
     @Override
     public Integer call() {
-        JsonNode results = api(timeoutOr(TIMEOUT)).call("POST", "/v1/notify", ApiClient.object());
+        JsonNode results = api(timeoutOr(TIMEOUT)).aboutOneNode().call("POST", "/v1/notify", ApiClient.object());
         if (!printedAsJson(results)) {
             results.properties()
                     .forEach(each -> printLine(each.getKey() + ": "

@@ -207,13 +207,15 @@ record OrchestratorCommands(Main options) {
 
     /**
      * Like orchestrator-client, uses the leader if several endpoints are given: another node could hang, and a write
-     * without a response must not be sent to the next one. Without a leader, tries all endpoints.
+     * without a response must not be sent to the next one. If none of them leads, tries all.
      */
     private ApiClient api() {
         List<Endpoint> all = options.chosenEndpoints();
         return all.size() == 1
                 ? options.api()
-                : leading(all).map(each -> options.api(List.of(each))).orElseGet(options::api);
+                : passing("leader-check", all)
+                        .map(each -> options.api(List.of(each)))
+                        .orElseGet(options::api);
     }
 
     private JsonNode any(String path) {
@@ -240,21 +242,23 @@ record OrchestratorCommands(Main options) {
         List<Endpoint> all = options.chosenEndpoints();
         return all.size() == 1
                 ? all.get(0)
-                : leading(all)
+                : passing("leader-check", all)
+                        .or(() -> passing("routed-leader-check", all))
                         .orElseThrow(() -> new CliException(
                                 ExitCodes.NOT_REACHABLE, "none of " + all + " is the leader or knows it"));
     }
 
-    private Optional<Endpoint> leading(List<Endpoint> all) {
-        for (String check : List.of("leader-check", "routed-leader-check")) {
-            for (Endpoint endpoint : all) {
-                try {
-                    options.api(List.of(endpoint), LEADER_CHECK_TIMEOUT).get(API + check);
-                    return Optional.of(endpoint);
-                } catch (CliException e) {
-                    if (e.exitCode() == ExitCodes.USAGE) {
-                        throw e;
-                    }
+    /** The first endpoint that passes this check of the orchestrator-compatible API. */
+    private Optional<Endpoint> passing(String check, List<Endpoint> all) {
+        for (Endpoint endpoint : all) {
+            try {
+                options.api(List.of(endpoint), LEADER_CHECK_TIMEOUT)
+                        .aboutOneNode()
+                        .get(API + check);
+                return Optional.of(endpoint);
+            } catch (CliException e) {
+                if (e.exitCode() == ExitCodes.USAGE) {
+                    throw e;
                 }
             }
         }

@@ -55,7 +55,7 @@ final class SnapshotCommand {
     static final class Take extends ClientCommand {
         @Override
         public Integer call() {
-            JsonNode response = api().call("POST", "/v1/snapshots", "");
+            JsonNode response = api().aboutOneNode().call("POST", "/v1/snapshots", "");
             return print(
                     response,
                     "snapshot at index " + response.path("snapshotIndex").asLong());

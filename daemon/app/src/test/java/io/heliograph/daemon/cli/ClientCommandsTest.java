@@ -270,6 +270,7 @@ class ClientCommandsTest {
     @Test
     void when_a_node_has_no_quorum_then_its_reads_come_with_a_note() {
         String age = "\"quorum\":false,\"asOf\":\"2026-01-02T03:04:05Z\"}";
+        server.behind = "2026-01-02T03:04:05Z";
         server.respond(200, "[{\"alias\":\"a\",\"master\":\"db1:1\",\"revision\":7," + age + "]");
         Run list = Run.at(server, "cluster", "list");
         assertThat(list.out()).contains("db1:1");

@@ -10,10 +10,13 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 
 /** Sends the same response to every request and records the requests, except liveness checks, which always succeed. */
 public final class FakeServer implements AutoCloseable {
@@ -28,6 +31,22 @@ public final class FakeServer implements AutoCloseable {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private volatile Runnable beforePost = () -> {};
     volatile int livenessStatus = 200;
+
+    /** The {@code Cookie} header of each request; empty when there was none. */
+    final List<String> cookies = new CopyOnWriteArrayList<>();
+
+    /** The client's address of each connection. */
+    final Set<InetSocketAddress> connections = ConcurrentHashMap.newKeySet();
+
+    /** The next stamp; 0 for a version without stamps. */
+    final AtomicLong stamp = new AtomicLong();
+
+    /** The problem with which it responds to a request for a stamp. */
+    volatile @Nullable String stampProblem;
+
+    /** The value of {@code Heliograph-Behind}; null for a current node. */
+    volatile @Nullable String behind;
+
     private volatile int status = 200;
     private volatile String body = "{}";
 
@@ -68,7 +87,7 @@ public final class FakeServer implements AutoCloseable {
     }
 
     /** Delays the response to a POST until this has run; other requests are served meanwhile. */
-    void beforePost(Runnable action) {
+    public void beforePost(Runnable action) {
         beforePost = action;
     }
 
@@ -77,6 +96,21 @@ public final class FakeServer implements AutoCloseable {
     }
 
     private void handle(HttpExchange exchange) throws IOException {
+        connections.add(exchange.getRemoteAddress());
+        if (behind != null) {
+            exchange.getResponseHeaders().add("Heliograph-Behind", behind);
+        }
+        boolean wantsStamp = exchange.getRequestURI().toString().equals("/health/live?stamp");
+        String problem = stampProblem;
+        if (wantsStamp && problem != null) {
+            exchange.sendResponseHeaders(503, 0);
+            exchange.getResponseBody().write(problem.getBytes(StandardCharsets.UTF_8));
+            exchange.close();
+            return;
+        } else if (wantsStamp && stamp.get() > 0) {
+            exchange.getResponseHeaders()
+                    .add("Set-Cookie", "heliograph-stamp=" + stamp.getAndIncrement() + "; Path=/v1");
+        }
         if (exchange.getRequestURI().getPath().equals("/health/live")) {
             exchange.sendResponseHeaders(livenessStatus, -1);
             exchange.close();
@@ -87,6 +121,8 @@ public final class FakeServer implements AutoCloseable {
         authorizations.add(String.valueOf(exchange.getRequestHeaders()
                 .getOrDefault("Authorization", List.of(""))
                 .get(0)));
+        cookies.add(
+                exchange.getRequestHeaders().getOrDefault("Cookie", List.of("")).get(0));
         if (exchange.getRequestMethod().equals("POST")) {
             beforePost.run();
         }

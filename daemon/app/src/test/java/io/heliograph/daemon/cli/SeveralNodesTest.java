@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Failover between endpoints, and the cases in which a request must not be retried. */
 @Tag("ci")
@@ -144,7 +145,7 @@ class SeveralNodesTest {
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             String url = "http://127.0.0.1:" + silent.getLocalPort();
             Run.atUrl(url + "," + second.url(), "publish", "a", "db1:1").expectDone("committed at revision 7");
-            Run.atUrl(url, "submit", "--timeout", "300ms").expectFailure(4, "did not respond within 300 ms");
+            Run.atUrl(url, "submit", "--timeout", "300ms").expectFailure(3, "does not respond");
             Run.atUrl(url + "," + url, "submit", "--timeout", "300ms").expectFailure(3, "does not respond");
         }
         assertThat(second.requests).hasSize(1);
@@ -218,5 +219,86 @@ class SeveralNodesTest {
         second.livenessStatus = 502;
         run("publish", "a", "db1:1").expectFailure(3, "a proxy");
         assertThat(first.requests).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"publish a db1:1", "submit", "kv delete a", "member remove dc4", "-c api --path forget/a/1"})
+    void when_a_command_writes_then_it_sends_a_stamp_on_the_connection_that_fetched_it(String command) {
+        first.stamp.set(41);
+
+        assertThat(Run.atUrl(first.url(), command.split(" ")).exitCode()).isZero();
+
+        assertThat(first.cookies).containsExactly("heliograph-stamp=41");
+        assertThat(first.connections).hasSize(1);
+    }
+
+    @Test
+    void when_a_write_moves_on_then_it_keeps_its_first_stamp() {
+        first.respond(503, NO_QUORUM).stamp.set(41);
+        second.stamp.set(77);
+
+        assertThat(run("submit").exitCode()).isZero();
+
+        assertThat(second.cookies).containsExactly("heliograph-stamp=41");
+    }
+
+    @Test
+    void when_a_command_writes_twice_then_each_write_has_its_own_stamp_and_a_read_has_none() {
+        first.respond(200, "{\"epoch\":3,\"stores\":{\"zk\":{\"epoch\":9,\"owner\":\"other\"}}}")
+                .stamp
+                .set(41);
+
+        assertThat(run("adopt").exitCode()).isZero();
+
+        assertThat(first.cookies).containsExactly("", "heliograph-stamp=41", "heliograph-stamp=42");
+    }
+
+    @Test
+    void when_a_node_has_no_stamp_then_it_gets_only_requests_about_itself() {
+        first.stampProblem = NO_QUORUM;
+        second.stamp.set(77);
+
+        assertThat(run("submit").exitCode()).isZero();
+        Run.atUrl(first.url(), "submit").expectFailure(3, "no leader");
+        assertThat(run("snapshot", "take").exitCode()).isZero();
+
+        assertThat(first.requests).containsExactly("POST /v1/snapshots");
+        assertThat(second.cookies).containsExactly("heliograph-stamp=77");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "cluster list",
+                "cluster show a",
+                "cluster export",
+                "history",
+                "kv get a",
+                "kv list",
+                "token list",
+                "member list"
+            })
+    void when_a_node_is_behind_then_it_is_read_only_if_no_node_is_current(String command) {
+        first.behind = "2026-01-02T03:04:05Z";
+
+        assertThat(run(command.split(" ")).err()).isEmpty();
+        assertThat(first.requests).isEmpty();
+
+        second.behind = first.behind;
+        assertThat(run(command.split(" ")).err().lines())
+                .singleElement()
+                .asString()
+                .contains("found no current node", first.url(), "2026-01-02T03:04:05Z");
+    }
+
+    @Test
+    void when_a_node_is_behind_then_its_own_stores_are_still_read_there() {
+        first.respond(200, "[]").behind = "2026-01-02T03:04:05Z";
+
+        assertThat(run("kv", "list", "--store", "consul").err()).isEmpty();
+
+        assertThat(first.requests).hasSize(1);
+        assertThat(second.requests).isEmpty();
     }
 }

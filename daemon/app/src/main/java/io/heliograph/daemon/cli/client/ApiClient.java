@@ -14,12 +14,19 @@ import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import okhttp3.Headers;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,9 +34,12 @@ import org.jspecify.annotations.Nullable;
  * because responses about a node's stores are valid for that node only.
  *
  * <p>With several endpoints it first sends a liveness check: a hanging node accepts connections, and the outcome of a
- * write sent to it would be unknown. It tries the next endpoint when nothing was sent, when the node rejected the
- * request because it has no quorum or has not caught up, and, for reads, when
- * no response arrived. It never retries a write whose outcome is unknown.
+ * write sent to it would be unknown. A node whose response says that it is behind is tried last. The client tries the
+ * next endpoint when nothing was sent, when the node rejected the request because it has no quorum or has not caught
+ * up, and, for reads, when no response arrived. It never retries a write whose outcome is unknown.
+ *
+ * <p>Every write carries a <i>stamp</i>, the group's clock as a node has read it just before. With it, the group can
+ * refuse a write that arrives after this client has given up, and after a later write.
  */
 public final class ApiClient {
 
@@ -39,6 +49,30 @@ public final class ApiClient {
     private static final Set<String> NO_LEADER = Set.of("not leader", "unhealthy");
 
     private static final Duration LIVENESS_TIMEOUT = Duration.ofSeconds(2);
+
+    /** In each response of a node that is not current: the time after which it may have missed changes. */
+    private static final String BEHIND = "Heliograph-Behind";
+
+    private static final Pattern STAMP_COOKIE = Pattern.compile("heliograph-stamp=[0-9]+");
+
+    /** How long the writes of {@link #reusingConnections} share a stamp. */
+    private static final Duration STAMP_REUSE = Duration.ofSeconds(1);
+
+    /**
+     * @param cookie the header that carries it; none if the node's version has no stamps
+     * @param nanos when it was requested, as {@link System#nanoTime}
+     */
+    private record Stamp(Headers cookie, long nanos) {
+
+        static Stamp of(RawResponse response, long nanos) {
+            Optional<Matcher> found = response.headers().values("Set-Cookie").stream()
+                    .map(STAMP_COOKIE::matcher)
+                    .filter(Matcher::lookingAt)
+                    .findFirst();
+            return new Stamp(
+                    found.map(cookie -> Headers.of("Cookie", cookie.group())).orElseGet(Headers::of), nanos);
+        }
+    }
 
     /** A successful response; the status is below 300. */
     public record Response(int status, JsonNode body) {}
@@ -51,6 +85,10 @@ public final class ApiClient {
     private final Consumer<String> log;
     private final HttpTransport http;
     private @Nullable Endpoint current;
+    private Consumer<String> notes = line -> {};
+    private boolean prefersCurrentNode = true;
+    private boolean sharesStamps;
+    private volatile @Nullable Stamp sharedStamp;
 
     /**
      * @param endpoints tried in this order; at least one
@@ -67,10 +105,26 @@ public final class ApiClient {
     /**
      * Keeps connections open from now on, which saves a TLS handshake for each request. Only for writes that are safe
      * to repeat: the outcome of one is unknown if the node has just closed its connection. After the first response,
-     * several threads may send requests.
+     * several threads may send requests. Writes that follow each other closely share a stamp.
      */
     public ApiClient reusingConnections() {
         http.reuseConnections();
+        sharesStamps = true;
+        return this;
+    }
+
+    /** @param listener receives one line for each result that comes from a node which is behind */
+    public ApiClient noting(Consumer<String> listener) {
+        notes = listener;
+        return this;
+    }
+
+    /**
+     * For requests about one node, such as its stores. Uses the first node that responds, even if that node is behind,
+     * or has no stamp to give.
+     */
+    public ApiClient aboutOneNode() {
+        prefersCurrentNode = false;
         return this;
     }
 
@@ -148,22 +202,37 @@ public final class ApiClient {
 
     private Response send(Request request) {
         List<Endpoint> candidates = current == null ? endpoints : List.of(current);
+        boolean hasChoice = candidates.size() > 1;
+        candidates.forEach(endpoint -> endpoint.at(request.path())); // an invalid path is reported without any request
+        Deque<Endpoint> queue = new ArrayDeque<>(candidates);
+        Set<Endpoint> postponed = new HashSet<>();
+        Stamp stamp = request.isWrite() ? recentStamp() : null;
         CliException failure = null;
+        Runnable noteOfInsufficient = () -> {};
         Response insufficient = null;
-        for (Endpoint endpoint : candidates) {
+        while (!queue.isEmpty()) {
+            Endpoint endpoint = queue.remove();
             try {
-                if (candidates.size() > 1) {
-                    checkLiveness(endpoint);
+                boolean needsStamp = request.isWrite() && stamp == null;
+                if (hasChoice || needsStamp) {
+                    long asked = System.nanoTime();
+                    boolean isHurried = hasChoice && timeout.compareTo(LIVENESS_TIMEOUT) > 0;
+                    RawResponse live = checkLiveness(endpoint, needsStamp, isHurried ? LIVENESS_TIMEOUT : timeout);
+                    if (hasChoice && isBehind(live) && postponed.add(endpoint)) {
+                        log.accept(endpoint + " is behind");
+                        queue.add(endpoint);
+                        continue;
+                    }
+                    stamp = needsStamp ? share(Stamp.of(live, asked)) : stamp;
                 }
-                RawResponse raw = send(endpoint, request);
-                log.accept(endpoint + " responded with " + raw.status() + " to " + request.method() + " "
-                        + request.path());
+                RawResponse raw = send(endpoint, request, stamp);
                 Response response = checked(endpoint, raw);
                 if (request.isSufficient().test(response.body())) {
-                    current = endpoint;
-                    return response;
+                    return accepted(endpoint, raw, response);
+                } else if (insufficient == null) {
+                    insufficient = response;
+                    noteOfInsufficient = () -> noteIfBehind(endpoint, raw);
                 }
-                insufficient = insufficient == null ? response : insufficient;
             } catch (TryNextNodeException next) {
                 log.accept(next.failure.message());
                 // a node's own error message is more useful than "cannot be reached"
@@ -171,21 +240,50 @@ public final class ApiClient {
             }
         }
         if (insufficient != null) {
+            noteOfInsufficient.run();
             return insufficient;
         }
         // on a busy machine, the first connection can take longer than the liveness timeout
-        Endpoint slow =
-                failure != null && failure.response() == null && candidates.size() > 1 ? firstAlive(candidates) : null;
+        Endpoint slow = failure != null && failure.response() == null && hasChoice ? firstAlive(candidates) : null;
         if (slow != null) {
             try {
-                Response response = checked(slow, send(slow, request));
-                current = slow;
-                return response;
+                if (request.isWrite() && stamp == null) {
+                    stamp = Stamp.of(checkLiveness(slow, true, timeout), System.nanoTime());
+                }
+                RawResponse raw = send(slow, request, stamp);
+                return accepted(slow, raw, checked(slow, raw));
             } catch (TryNextNodeException last) {
                 failure = last.failure;
             }
         }
         throw failure == null ? CliException.usage("no endpoint given") : summary(candidates, failure);
+    }
+
+    private Response accepted(Endpoint endpoint, RawResponse raw, Response response) {
+        current = endpoint;
+        noteIfBehind(endpoint, raw);
+        return response;
+    }
+
+    private boolean isBehind(RawResponse raw) {
+        return prefersCurrentNode && raw.headers().get(BEHIND) != null;
+    }
+
+    private void noteIfBehind(Endpoint endpoint, RawResponse raw) {
+        if (isBehind(raw)) {
+            notes.accept("found no current node: " + endpoint + " has no quorum or is behind, so changes after "
+                    + SafeText.line(String.valueOf(raw.headers().get(BEHIND))) + " may be missing");
+        }
+    }
+
+    private Stamp share(Stamp stamp) {
+        sharedStamp = sharesStamps ? stamp : null;
+        return stamp;
+    }
+
+    private @Nullable Stamp recentStamp() {
+        Stamp stamp = sharedStamp;
+        return stamp != null && System.nanoTime() - stamp.nanos() < STAMP_REUSE.toNanos() ? stamp : null;
     }
 
     private static CliException summary(List<Endpoint> candidates, CliException failure) {
@@ -217,29 +315,57 @@ public final class ApiClient {
         return first.join();
     }
 
-    private void checkLiveness(Endpoint endpoint) throws TryNextNodeException {
-        Duration limit = timeout.compareTo(LIVENESS_TIMEOUT) < 0 ? timeout : LIVENESS_TIMEOUT;
+    /**
+     * @param wantsStamp whether to ask for a stamp. The connection then stays open for the write, which follows at once
+     *     and needs no second TLS handshake
+     */
+    private RawResponse checkLiveness(Endpoint endpoint, boolean wantsStamp, Duration limit)
+            throws TryNextNodeException {
+        RawResponse raw;
         try {
-            RawResponse raw = http.send(endpoint.at("/health/live"), "GET", "", limit);
-            if (isProxyError(raw)) {
-                throw new TryNextNodeException(describeProxyError(endpoint, raw));
-            }
+            raw = wantsStamp
+                    ? http.send(
+                            endpoint.at("/health/live?stamp"), "GET", "", Headers.of("Connection", "keep-alive"), limit)
+                    : http.send(endpoint.at("/health/live"), "GET", "", limit);
         } catch (HttpTransport.NotSentException e) {
             throw unreachable(endpoint, e);
-        } catch (IOException e) {
+        } catch (HttpTransport.ResponseTimeoutException e) {
             throw new TryNextNodeException(endpoint + " does not respond");
+        } catch (IOException e) {
+            throw new TryNextNodeException(describeBreak(endpoint, e));
         }
+        if (isProxyError(raw)) {
+            throw new TryNextNodeException(describeProxyError(endpoint, raw));
+        } else if (wantsStamp && prefersCurrentNode && raw.status() == 503) {
+            JsonNode problem = json(endpoint, raw);
+            throw new TryNextNodeException(
+                    new CliException(
+                            ExitCodes.NOT_REACHABLE,
+                            SafeText.line(problem.path("detail").asText()),
+                            (ObjectNode) problem),
+                    true);
+        }
+        return raw;
+    }
+
+    private static String describeBreak(Endpoint endpoint, IOException e) {
+        return "the connection to " + endpoint + " broke: " + e.getMessage();
     }
 
     private static TryNextNodeException unreachable(Endpoint endpoint, HttpTransport.NotSentException e) {
         return new TryNextNodeException(endpoint + " cannot be reached: " + e.getMessage());
     }
 
-    private RawResponse send(Endpoint endpoint, Request request) throws TryNextNodeException {
+    private RawResponse send(Endpoint endpoint, Request request, @Nullable Stamp stamp) throws TryNextNodeException {
         try {
-            RawResponse raw = http.send(endpoint.at(request.path()), request.method(), request.body(), timeout);
+            Headers cookie = stamp == null ? Headers.of() : stamp.cookie();
+            RawResponse raw = http.send(endpoint.at(request.path()), request.method(), request.body(), cookie, timeout);
             if (isProxyError(raw)) {
                 throw noResponse(request, describeProxyError(endpoint, raw));
+            }
+            log.accept(endpoint + " responded with " + raw.status() + " to " + request.method() + " " + request.path());
+            if (raw.status() == 404) {
+                noteIfBehind(endpoint, raw);
             }
             return raw;
         } catch (HttpTransport.NotSentException e) {
@@ -247,7 +373,7 @@ public final class ApiClient {
         } catch (HttpTransport.ResponseTimeoutException e) {
             throw noResponse(request, endpoint + " did not respond within " + timeout.toMillis() + " ms");
         } catch (IOException e) {
-            throw noResponse(request, "the connection to " + endpoint + " broke: " + e.getMessage());
+            throw noResponse(request, describeBreak(endpoint, e));
         }
     }
 

@@ -23,6 +23,7 @@ import okhttp3.Call;
 import okhttp3.ConnectionPool;
 import okhttp3.ConnectionSpec;
 import okhttp3.EventListener;
+import okhttp3.Headers;
 import okhttp3.HttpUrl;
 import okhttp3.Interceptor;
 import okhttp3.MediaType;
@@ -45,7 +46,7 @@ final class HttpTransport {
     /**
      * @param body decoded as UTF-8; empty when there is none
      */
-    record RawResponse(int status, String body) {}
+    record RawResponse(int status, String body, Headers headers) {}
 
     /** The request was not sent: no connection, or TLS failed. */
     static final class NotSentException extends IOException {
@@ -98,16 +99,22 @@ final class HttpTransport {
         reusesConnections = true;
     }
 
+    /** As {@link #send(HttpUrl, String, String, Headers, Duration)}, with the usual headers. */
+    RawResponse send(HttpUrl url, String method, String body, Duration timeout) throws IOException {
+        return send(url, method, body, Headers.of(), timeout);
+    }
+
     /**
      * @param body sent as JSON, except with GET; empty for none
+     * @param headers are added to the usual ones, or replace them
      * @param timeout limit for the whole request, including the connection and the response
      * @throws NotSentException when nothing was sent
      * @throws ResponseTimeoutException when the request was sent, but no complete response arrived in time
      * @throws IOException when the connection broke after something may have been sent, or the response is not HTTP or
      *     is larger than 64 MiB
      */
-    RawResponse send(HttpUrl url, String method, String body, Duration timeout) throws IOException {
-        Request request = request(url, method, body);
+    RawResponse send(HttpUrl url, String method, String body, Headers headers, Duration timeout) throws IOException {
+        Request request = request(url, method, body, headers);
         long deadline = System.nanoTime() + timeout.toNanos();
         String failure = "timeout";
         // without its retries, OkHttp tries only the first address of a host
@@ -140,7 +147,7 @@ final class HttpTransport {
         throw new NotSentException(failure);
     }
 
-    private Request request(HttpUrl url, String method, String body) {
+    private Request request(HttpUrl url, String method, String body, Headers headers) {
         Request.Builder request = new Request.Builder()
                 .url(url)
                 .method(
@@ -153,6 +160,7 @@ final class HttpTransport {
         if (!url.encodedPath().equals("/health/live")) {
             credentials.authorization().ifPresent(value -> request.header("Authorization", value));
         }
+        headers.names().forEach(name -> request.header(name, Objects.requireNonNull(headers.get(name))));
         return request.build();
     }
 
@@ -204,7 +212,7 @@ final class HttpTransport {
         if (body.request(MAX_BODY_BYTES + 1)) {
             throw new IOException("the response is larger than " + MAX_BODY_BYTES + " bytes");
         }
-        return new RawResponse(response.code(), body.readUtf8());
+        return new RawResponse(response.code(), body.readUtf8(), response.headers());
     }
 
     private IOException afterSending(HttpUrl url, IOException e) {

@@ -2,6 +2,7 @@ package io.heliograph.daemon.cli.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.sun.net.httpserver.HttpServer;
 import io.heliograph.daemon.cli.client.HttpTransport.NotSentException;
@@ -121,7 +122,9 @@ class HttpTransportTest {
         respondWith(
                 "HTTP/1.1 " + status + " x~Retry-After: 0~Location: /b~WWW-Authenticate: Basic~Content-Length: 3~~ß!");
 
-        assertThat(send(method)).isEqualTo(new RawResponse(status, "ß!"));
+        assertThat(send(method))
+                .extracting(RawResponse::status, RawResponse::body)
+                .containsExactly(status, "ß!");
         assertThat(requests).containsExactly(method + " /a HTTP/1.1");
     }
 
@@ -154,7 +157,9 @@ class HttpTransportTest {
             throws Exception {
         respondWith("HTTP/1.1 204 No Content~~");
 
-        assertThat(List.of(send(method), send(method))).containsOnly(new RawResponse(204, ""));
+        assertThat(List.of(send(method), send(method)))
+                .extracting(RawResponse::status, RawResponse::body)
+                .containsOnly(tuple(204, ""));
         assertThat(requests).hasSize(2);
     }
 

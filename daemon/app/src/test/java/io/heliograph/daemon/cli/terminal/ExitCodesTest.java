@@ -9,6 +9,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -101,7 +102,16 @@ class ExitCodesTest {
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             String url = "http://127.0.0.1:" + silent.getLocalPort();
             Run.atUrl(url, "status", "--timeout", "1").expectFailure(3, "did not respond within 1000 ms");
-            Run.atUrl(url, "submit", "--timeout", "1").expectFailure(4, "may or may not have happened");
+            // without a stamp, the write is not sent
+            Run.atUrl(url, "submit", "--timeout", "1").expectFailure(3, "does not respond");
+        }
+        Semaphore ended = new Semaphore(0);
+        server.beforePost(ended::acquireUninterruptibly);
+        try {
+            Run.atUrl(server.url(), "submit", "--timeout", "1")
+                    .expectFailure(4, "did not respond within 1000 ms", "may or may not have happened");
+        } finally {
+            ended.release();
         }
     }
 

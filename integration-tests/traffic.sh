@@ -3,6 +3,7 @@
 #
 #   integration-tests/traffic.sh [--seed N] [--minutes M] [--semi-sync] [--no-fence] [--hook | --common | --reparent [--async] [--server S]]
 #                                [--repeat N] [--picture FILE] [--logs DIRECTORY] [--no-build]
+#   integration-tests/traffic.sh --promotions [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --endurance N [--seed N] [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --partition plain|query-timeout|shutdown [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --dark 2+1+1|2+2+1|1+1+1|1+1 [--server S] [--logs DIRECTORY] [--no-build]
@@ -16,17 +17,18 @@
 #                have the same kinds of failure in the same order
 #   --semi-sync  the master acknowledges a row when a replica has received it
 #   --no-fence   the node of an isolated data centre does not blank its keys, which is Heliograph's default
-#   --hook       the promotion script calls Heliograph, which otherwise detects the promotion
+#   --hook       the promotion script calls heliograph-publish; otherwise, the nodes detect the promotion
 #   --reparent   Heliograph runs the switchovers and failovers, without the promotion script; implies --semi-sync
 #   --async      with --reparent or --production: no semi-sync; a failover may lose the last five seconds before a master died
 #   --server S   with --reparent, --endurance, --partition, --dark, --pools or --production: mariadb (default), mariadb-11.8 (not with
 #                --endurance, --partition or --dark), mysql-8.0, mysql-8.4 or mysql-9
-#   --common     instead of Heliograph, the promotion script publishes the master to each Consul that it reaches
+#   --common     instead of Heliograph, the promotion script sends the master to all Consuls with curl, and a timeout of 2 s
 #   --picture F  draw the first failover after a master is killed into this SVG file
 #   --logs D     keep the logs of the nodes in this directory
 #   --no-build   use the existing distribution and test classes
 #
-# The last line reads "acknowledged=… missing=… held=… misrouted=0 wrong-masters=0 scenarios=…".
+# The run prints the outages for each kind of failure. The last line reads
+# "acknowledged=… missing=… held=… misrouted=0 wrong-masters=0 scenarios=…".
 #
 #   missing     acknowledged rows that the old master had not replicated at a failover
 #   held        rows that were sent in time, but executed late because the server hung or was cut off
@@ -38,7 +40,7 @@
 #
 # With --reparent, one more application writes directly to the server that is the master when a scenario begins, also while that server
 # is cut off. With --async, it avoids a master whose data centre is cut off, because nothing would fence that master.
-# The run prints the outage for each kind of failure, and the last line ends with "longest-loss=… split-brain=0 thawed=…".
+# The last line ends with "longest-loss=… split-brain=0 thawed=…".
 #
 #   longest-loss  longest time between the first and the last acknowledged row that one failover lost
 #   split-brain   rows that another server acknowledged after the new master had acknowledged its first; not those that were sent
@@ -48,6 +50,9 @@
 #
 # The exit code is 0 if no row was misrouted, no master was wrong, every kind of failure occurred, and everything recovered. With --reparent,
 # split-brain must be 0, too, and no acknowledged row may be lost, except for five seconds in each failover with --async.
+#
+# --promotions reports three promotions with heliograph-publish, two of them of replicas that were attached after "cluster add". The exit
+# code is 0, and the last line reads "followed=yes", if the hook succeeded and the applications of all data centres followed each time.
 #
 # --endurance N kills, freezes or cuts off the master of a semi-sync cluster N times, with automatic failover and rebuild, and no operator.
 # Each fault ends after the failover, and each round when all servers are healthy and the cluster is protected. The last line reads
@@ -106,6 +111,7 @@ layout=
 upgrade=no
 former=
 pools=no
+promotions=no
 production=no
 production_option=
 steps=
@@ -144,6 +150,7 @@ while [ $# -gt 0 ]; do
       layout="$2" practice=reparent
       options+=("$1" "$2") && shift
       ;;
+    --promotions) promotions=yes && options+=(--promotions yes) ;;
     --upgrade) upgrade=yes practice=reparent ;;
     --former) former="$2" && shift ;;
     --pools) pools=yes practice=reparent && options+=(--pools yes) ;;
@@ -182,6 +189,10 @@ elif [ -n "$production_option" ]; then
   fail "$production_option needs --production"
 fi
 [ "$async" = no ] || scenario_option=--async
+if [ "$promotions" = yes ]; then
+  [[ -z "$scenario_option" && "$practice$semi_sync$server" = detectednomariadb ]] || fail "--promotions takes only --logs and --no-build"
+  practice=hook
+fi
 if [ -n "$partition" ]; then
   [ -z "$rounds$scenario_option" ] || fail "--partition excludes ${scenario_option:---endurance}"
   [[ "$pools" = no && "$production" = no && "$upgrade" = no ]] || fail "--partition excludes --pools, --production and --upgrade"
@@ -226,11 +237,13 @@ for tool in ip nft haproxy; do
   command -v "$tool" >/dev/null || fail "needs $tool; run integration-tests/install-servers.sh namespaces haproxy"
 done
 [ "$production" = no ] || hash sysbench cc 2>/dev/null || fail "needs sysbench and cc; run integration-tests/install-servers.sh sysbench cc"
+[[ "$practice" != hook && "$practice" != common ]] || hash curl 2>/dev/null || fail "needs curl; run integration-tests/install-servers.sh curl"
 [ -z "$layout" ] || hash cc 2>/dev/null || fail "needs cc; run integration-tests/install-servers.sh cc"
 length="$minutes minutes"
 [ -z "$layout" ] || length="dark ($layout)"
 [ -z "$rounds" ] || length="$rounds rounds"
 [ "$pools" = no ] || length=pools
+[ "$promotions" = no ] || length=promotions
 [ -z "$partition" ] || length="partition ($partition)"
 [ "$upgrade" = no ] || length="upgrade from $former"
 [ "$production" = no ] || length=production

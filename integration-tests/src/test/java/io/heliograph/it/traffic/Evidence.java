@@ -15,10 +15,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalDouble;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Compares what applications wrote, what each Consul named and what the servers hold, and prints the result. */
@@ -112,18 +113,7 @@ final class Evidence {
         if (isFenced) {
             checkFence(Duration.ZERO.equals(maxDataLoss));
         }
-        System.out.println("longest time without an acknowledged row, in each scenario:");
-        reportInterruptions("  where master, node and Consul were up and connected", window -> true, false);
-        if (maxDataLoss == null) {
-            for (Scenario scenario : operator.scenarios()) {
-                reportInterruptions("    " + scenario.title(), window -> window.scenario() == scenario, false);
-            }
-        }
-        reportInterruptions("  in the other data centres", window -> true, true);
-        if (maxDataLoss != null) {
-            reportOutages();
-        }
-        reportPublications();
+        reportEvents();
         int acknowledged = applications.stream()
                 .mapToInt(application -> application.acknowledged().size())
                 .sum();
@@ -212,35 +202,53 @@ final class Evidence {
                 .toList();
     }
 
-    private void reportOutages() {
-        System.out.printf("%-36s %5s %8s %8s%n", "outage in connected data centres:", "count", "median", "longest");
+    /** Prints a Markdown table with one row for each kind of event. A median over unlike events would mean nothing. */
+    private void reportEvents() {
+        System.out.println("seconds in the slowest data centre, as the median (longest) of the events:");
+        System.out.println("| event | count | outage where master, node and Consul were up and connected"
+                + " | outage elsewhere | from repointing a replica until Consul has the master |");
+        System.out.println("|---|---|---|---|---|");
         for (Scenario scenario : operator.scenarios()) {
-            long[] outages = windows.stream()
+            List<Window> events = windows.stream()
                     .filter(window -> window.scenario() == scenario)
-                    .mapToLong(this::outage)
-                    .sorted()
-                    .toArray();
-            int count = outages.length;
-            if (count > 0) {
-                System.out.printf(
-                        Locale.ROOT,
-                        "  %-34s %5d %6.2f s %6.2f s%n",
-                        scenario.title(),
-                        count,
-                        (outages[(count - 1) / 2] + outages[count / 2]) / 2e6,
-                        outages[count - 1] / 1e6);
-            }
+                    .toList();
+            System.out.printf(
+                    "| %s | %d | %s | %s | %s |%n",
+                    scenario.title(),
+                    events.size(),
+                    summary(events, window -> outage(window, connected(window))),
+                    summary(events, window -> outage(window, window.affected())),
+                    summary(events, this::publicationDelay));
         }
     }
 
-    /** The longest time without an acknowledged row in any data centre that was up and connected. */
-    private long outage(Window window) {
+    private List<DataCentre> connected(Window window) {
         return centres.stream()
                 .filter(centre -> !window.affected().contains(centre))
-                .mapToLong(centre ->
+                .toList();
+    }
+
+    /** The longest time without an acknowledged row in any of these data centres; empty if there are none. */
+    private OptionalDouble outage(Window window, List<DataCentre> where) {
+        return where.stream()
+                .mapToDouble(centre ->
                         longestPause(applications.get(centre.number() - 1).acknowledged(), window))
-                .max()
-                .orElseThrow();
+                .max();
+    }
+
+    /**
+     * The time from repointing the first replica until the Consuls of the connected data centres have the new master.
+     * Infinite if one of them never had it; empty if the master stayed.
+     */
+    private OptionalDouble publicationDelay(Window window) {
+        return operator.promotions().stream()
+                .filter(promotion -> window.contains(promotion.atMicros()))
+                .flatMapToDouble(promotion -> connected(window).stream()
+                        .mapToDouble(centre -> publishedAt(centre, promotion)
+                                .filter(window::contains)
+                                .map(at -> Math.max(0.0, (double) (at - promotion.repointedMicros())))
+                                .orElse(Double.POSITIVE_INFINITY)))
+                .max();
     }
 
     /**
@@ -267,19 +275,6 @@ final class Evidence {
         }
     }
 
-    private void reportInterruptions(String title, Predicate<Window> isWanted, boolean isAffected) {
-        List<Long> all = new ArrayList<>();
-        for (int i = 0; i < centres.size(); i++) {
-            List<Acknowledged> rows = applications.get(i).acknowledged();
-            DataCentre centre = centres.get(i);
-            windows.stream()
-                    .filter(isWanted)
-                    .filter(window -> window.affected().contains(centre) == isAffected)
-                    .forEach(window -> all.add(longestPause(rows, window)));
-        }
-        System.out.println(title + ": " + summary(all));
-    }
-
     private static long longestPause(List<Acknowledged> rows, Window window) {
         return longestPause(rows, window.fromMicros(), window.toMicros());
     }
@@ -297,41 +292,17 @@ final class Evidence {
         return longest < PAUSE_MICROS ? 0 : longest;
     }
 
-    private static String summary(List<Long> micros) {
-        if (micros.isEmpty()) {
-            return "none";
+    private static String summary(List<Window> events, Function<Window, OptionalDouble> micros) {
+        double[] sorted = events.stream()
+                .flatMapToDouble(event -> micros.apply(event).stream())
+                .sorted()
+                .toArray();
+        int count = sorted.length;
+        if (count == 0) {
+            return "";
         }
-        List<Long> sorted = micros.stream().sorted().toList();
-        return String.format(
-                Locale.ROOT,
-                "median %.2f s, 99 %% %.2f s, worst %.2f s",
-                sorted.get(sorted.size() / 2) / 1e6,
-                sorted.get(Math.min(sorted.size() - 1, (int) (sorted.size() * 0.99))) / 1e6,
-                sorted.get(sorted.size() - 1) / 1e6);
-    }
-
-    /** Time from repointing the first replica until the Consul of a data centre holds the new master. */
-    private void reportPublications() {
-        List<Long> delays = new ArrayList<>();
-        int never = 0;
-        for (Promotion promotion : operator.promotions()) {
-            Window window = windows.stream()
-                    .filter(each -> each.contains(promotion.atMicros()))
-                    .findFirst()
-                    .orElse(null);
-            if (window == null) {
-                continue; // the first master
-            }
-            for (DataCentre centre : centres) {
-                if (!window.affected().contains(centre)) {
-                    Optional<Long> published = publishedAt(centre, promotion);
-                    published.ifPresent(at -> delays.add(Math.max(0, at - promotion.repointedMicros())));
-                    never += published.isPresent() ? 0 : 1;
-                }
-            }
-        }
-        System.out.println("in a Consul after the first replica was repointed: " + summary(delays)
-                + (never == 0 ? "" : ", never " + never));
+        double median = (sorted[(count - 1) / 2] + sorted[count / 2]) / 2;
+        return String.format(Locale.ROOT, "%.2f (%.2f)", median / 1e6, sorted[count - 1] / 1e6);
     }
 
     private Optional<Long> publishedAt(DataCentre centre, Promotion promotion) {

@@ -34,6 +34,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -61,6 +63,9 @@ final class HeliographPractice implements Practice {
     /** A switchover is refused until the replicas have caught up after the scenario before. */
     private static final Duration SWITCHOVER_TIMEOUT = Duration.ofMinutes(3);
 
+    /** A slower hook continues in the background. Otherwise, it would prolong the fault that it waits for. */
+    private static final Duration HOOK_WAIT = Duration.ofSeconds(2);
+
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final List<DataCentre> centres;
@@ -76,9 +81,11 @@ final class HeliographPractice implements Practice {
     private final boolean allowsDataLoss;
     private final String token;
     private String lastProblem = "";
+    /** Done when every call of heliograph-publish has ended. */
+    private volatile CompletableFuture<Void> hooks = CompletableFuture.completedFuture(null);
 
     /**
-     * @param hasHook whether the promotion script reports its promotions to a node
+     * @param hasHook whether the promotion script reports its promotions with heliograph-publish
      * @param hasFence whether an isolated node blanks its keys
      * @param reparents whether Heliograph runs switchovers and failovers itself, without the promotion script
      * @param allowsDataLoss whether an automatic failover may lose the last rows
@@ -179,6 +186,19 @@ final class HeliographPractice implements Practice {
         master.run("grant select on mysql.* to helio@'%'");
         register(master);
         enableAutoFailover();
+    }
+
+    /** Instead of {@link #start}, and without its proxies. Returns when every node has probed these servers. */
+    void addCluster(Database master, List<Database> replicas) {
+        List<String> add = new ArrayList<>(List.of("cluster", "add", "orders", master.address()));
+        replicas.forEach(replica -> add.add("--server=" + replica.address()));
+        await(START_TIMEOUT, () -> {
+            CliResult result = cli(add.toArray(String[]::new));
+            lastProblem = result.stderr();
+            return result.exitCode() == 0;
+        });
+        await(START_TIMEOUT, () -> centres.stream()
+                .allMatch(centre -> isSettled(topology(centre), master, replicas.size())));
     }
 
     /** Has the CA and the tokens. */
@@ -450,31 +470,51 @@ final class HeliographPractice implements Practice {
         }
     }
 
-    /** Reports the promotion as heliograph-publish does. If the request fails, the nodes detect the promotion. */
+    /** Runs the distribution's heliograph-publish in a data centre, with the files and endpoints from {@code init}. */
+    CliResult runHook(DataCentre at, Database master) {
+        List<String> command = new ArrayList<>(at.inside());
+        command.addAll(
+                List.of(Distribution.home().resolve("bin/heliograph-publish").toString(), "orders", master.address()));
+        return Distribution.run(command, Map.of("HELIOGRAPH_CLI", cliDirectory().toString()));
+    }
+
     @Override
     public void promoted(DataCentre at, DataCentre master) {
-        if (hasHook) {
-            String body = "{\"master\":\"" + master.database().address() + "\"}";
-            send(request(at, "/v1/clusters/orders/promotion")
-                    .header("Content-Type", "application/json")
-                    .POST(BodyPublishers.ofString(body))
-                    .build());
+        if (!hasHook) {
+            return;
         }
+        CompletableFuture<Void> hook = CompletableFuture.runAsync(
+                () -> {
+                    CliResult result = runHook(at, master.database());
+                    if (result.exitCode() != 0) {
+                        System.out.print("  the hook in " + at + " exited with " + result.exitCode() + ":\n"
+                                + result.stderr().indent(4));
+                    }
+                },
+                task -> new Thread(task, "hook").start());
+        hooks = CompletableFuture.allOf(hooks, hook);
+        hook.copy()
+                .completeOnTimeout(null, HOOK_WAIT.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
     }
 
     @Override
     public boolean isSettled(DataCentre master) {
-        return centres.stream().allMatch(centre -> isSettled(topology(centre), master.database()));
+        return hooks.isDone() && centres.stream().allMatch(centre -> isSettled(topology(centre), master.database()));
     }
 
     private boolean isSettled(JsonNode topology, Database master) {
+        return isSettled(topology, master, DataCentre.databasesOf(centres).size() - 1);
+    }
+
+    private static boolean isSettled(JsonNode topology, Database master, int replicas) {
         long eligible = topology.findValuesAsText("known").stream()
                 .filter("true"::equals)
                 .count();
         return topology.path("master").asText().equals(master.address())
                 && topology.path("condition").asText().equals("none")
                 && !topology.path("withdrawn").asBoolean()
-                && eligible == DataCentre.databasesOf(centres).size() - 1;
+                && eligible == replicas;
     }
 
     /**

@@ -2,6 +2,7 @@ package io.heliograph.it.traffic;
 
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.servers.Commands;
+import java.net.URI;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashSet;
@@ -11,8 +12,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 
-/** Cuts the databases, or the Heliograph nodes, of a data centre off from the others. */
+/** Cuts the databases, or the Heliograph node and the Consul, of a data centre off from the others. */
 final class Links {
 
     /** What a cut separates. */
@@ -30,12 +32,11 @@ final class Links {
                 type filter hook forward priority 0;
                 ip saddr . ip daddr @databases tcp dport %1$d counter drop;
                 ip saddr . ip daddr @databases tcp sport %1$d counter drop;
-                ip saddr . ip daddr @nodes tcp dport { 3000, 10008 } counter drop;
-                ip saddr . ip daddr @nodes tcp sport { 3000, 10008 } counter drop;
+                ip saddr . ip daddr @nodes tcp dport { 3000, 10008, %2$s } counter drop;
+                ip saddr . ip daddr @nodes tcp sport { 3000, 10008, %2$s } counter drop;
               }
             }
-            """
-                    .formatted(DataCentre.DATABASE_PORT);
+            """;
 
     private static final String LIMIT =
             """
@@ -48,21 +49,18 @@ final class Links {
             """;
 
     private final int size;
-    private final boolean hasNodes;
     private final Map<Part, Set<Integer>> cut = new EnumMap<>(Part.class);
     private Map<Part, Long> droppedBefore;
 
-    /**
-     * @param size number of data centres
-     * @param hasNodes whether there are Heliograph nodes; otherwise, a cut of them separates nothing
-     */
-    Links(int size, boolean hasNodes) {
-        this.hasNodes = hasNodes;
-        this.size = size;
+    Links(List<DataCentre> centres) {
+        size = centres.size();
         for (Part part : Part.values()) {
             cut.put(part, new HashSet<>());
         }
-        Commands.run(List.of("nft", RULES));
+        String consulPorts = centres.stream()
+                .map(centre -> Integer.toString(URI.create(centre.consul().url()).getPort()))
+                .collect(Collectors.joining(", "));
+        Commands.run(List.of("nft", RULES.formatted(DataCentre.DATABASE_PORT, consulPorts)));
         droppedBefore = dropped();
     }
 
@@ -97,8 +95,7 @@ final class Links {
     void heal() {
         Map<Part, Long> now = dropped();
         cut.forEach((part, numbers) -> {
-            boolean isUsed = hasNodes || part == Part.DATABASES;
-            if (isUsed && !numbers.isEmpty() && now.get(part).equals(droppedBefore.get(part))) {
+            if (!numbers.isEmpty() && now.get(part).equals(droppedBefore.get(part))) {
                 throw new IllegalStateException("the cut of " + part + " has dropped no packet");
             }
         });
@@ -126,10 +123,6 @@ final class Links {
 
     private static String name(Part part) {
         return part.name().toLowerCase(Locale.ROOT);
-    }
-
-    boolean isCut(Part part, DataCentre centre) {
-        return cut.get(part).contains(centre.number());
     }
 
     private void apply() {

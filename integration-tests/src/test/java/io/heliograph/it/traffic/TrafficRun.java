@@ -30,7 +30,7 @@ public final class TrafficRun {
      * if Heliograph reparents, the rules of {@link Safety} must hold, too. With {@code --endurance} or
      * {@code --upgrade-to}, see {@link Endurance#run}; with {@code --pools}, {@link Pools#run}; with
      * {@code --production}, {@link Production#run}; with {@code --partition}, {@link Partition#run}; with
-     * {@code --dark}, {@link DataCentreLoss}.
+     * {@code --dark}, {@link DataCentreLoss}; with {@code --promotions}, {@link Promotions#run}.
      *
      * @param arguments pairs of option and value, which {@code traffic.sh} has checked
      */
@@ -41,6 +41,7 @@ public final class TrafficRun {
         }
         boolean isSemiSync = options.get("--semi-sync").equals("yes");
         boolean isReparenting = options.get("--practice").equals("reparent");
+        boolean isPromoting = options.containsKey("--promotions");
         Database.Settings database = new Database.Settings(
                 options.get("--server"),
                 isSemiSync,
@@ -53,7 +54,7 @@ public final class TrafficRun {
         List<AutoCloseable> parts = new ArrayList<>();
         int status = 1;
         try {
-            String[] layout = options.getOrDefault("--dark", "1+1+1").split("\\+", -1);
+            String[] layout = options.getOrDefault("--dark", isPromoting ? Promotions.LAYOUT : "1+1+1").split("\\+", -1);
             List<DataCentre> centres = new ArrayList<>();
             for (int number = 1; number <= CENTRES; number++) {
                 int servers = number <= layout.length ? Integer.parseInt(layout[number - 1]) : 0;
@@ -68,6 +69,8 @@ public final class TrafficRun {
                 hasPassed = runProduction(options, isSemiSync, centres, parts);
             } else if (options.containsKey("--pools")) {
                 hasPassed = runPools(options, centres, parts);
+            } else if (isPromoting) {
+                hasPassed = runPromotions(options, centres, parts);
             } else {
                 hasPassed = runScenarios(options, database, centres, parts);
             }
@@ -91,7 +94,7 @@ public final class TrafficRun {
         HeliographPractice heliograph = new HeliographPractice(centres, false, true, true, false, hooks, Map.of());
         parts.add(heliograph);
         parts.add(() -> saveLogs(options, heliograph));
-        Links links = new Links(CENTRES, true);
+        Links links = new Links(centres);
         Endurance endurance = new Endurance(centres, links, heliograph, supervisor, hooks);
         if (options.containsKey("--partition")) {
             Partition partition =
@@ -134,12 +137,22 @@ public final class TrafficRun {
         parts.add(heliograph);
         parts.add(() -> saveLogs(options, heliograph));
         Operator operator = new Operator(
-                centres, new Links(CENTRES, true), heliograph, new Random(Long.parseLong(options.get("--seed"))));
+                centres, new Links(centres), heliograph, new Random(Long.parseLong(options.get("--seed"))));
         heliograph.startWithRecommendedPrivileges(operator.master());
         recipes.startProxy(heliograph.cliDirectory());
         Pools pools = new Pools(home, recipes.serviceAddress(), operator, heliograph);
         parts.add(pools);
         return pools.run(centres);
+    }
+
+    private static boolean runPromotions(
+            Map<String, String> options, List<DataCentre> centres, List<AutoCloseable> parts) throws Exception {
+        HeliographPractice heliograph = new HeliographPractice(centres, true, false, false, false, null, Map.of());
+        parts.add(heliograph);
+        parts.add(() -> saveLogs(options, heliograph));
+        Promotions promotions = new Promotions(centres, heliograph);
+        parts.add(promotions);
+        return promotions.run();
     }
 
     private static boolean runScenarios(
@@ -153,9 +166,9 @@ public final class TrafficRun {
                 .toList();
         parts.addAll(entries);
         boolean isCommon = options.get("--practice").equals("common");
-        Links links = new Links(CENTRES, !isCommon);
+        Links links = new Links(centres);
         Practice practice = isCommon
-                ? new CommonPractice(centres, links)
+                ? new CommonPractice(centres)
                 : new HeliographPractice(
                         centres,
                         options.get("--practice").equals("hook"),

@@ -249,7 +249,8 @@ public final class Bench implements AutoCloseable {
                 .<Callable<Void>>mapToObj(client -> () -> {
                     HeliographNode leader = leader();
                     for (int i = client; i < count; i += CLIENTS) {
-                        JsonResponse response = leader.put("/v1/clusters/" + alias(i), Map.of("master", "127.0.0.1:3306"));
+                        JsonResponse response =
+                                leader.put("/v1/clusters/" + alias(i), Map.of("master", "127.0.0.1:3306"));
                         while (response.status() >= 500) {
                             checkTimeout(started, alias(i) + " is not registered");
                             leader = leader();
@@ -341,7 +342,8 @@ public final class Bench implements AutoCloseable {
         HeliographNode leader = leader();
         return secondsUntilVisible("mysql/master/" + alias(0), count, pause, master -> {
             long started = System.nanoTime();
-            leader.put("/v1/clusters/" + alias(0) + "/master", Map.of("master", master)).orThrow();
+            leader.put("/v1/clusters/" + alias(0) + "/master", Map.of("master", master))
+                    .orThrow();
             responses.accept(seconds(started));
         });
     }
@@ -615,7 +617,8 @@ public final class Bench implements AutoCloseable {
         report.add(
                 "… until all are in all three Consuls, compared with separate transactions",
                 visible,
-                RawConsul.separateTransactions(consuls.values(), count, Writes.KEYS_AND_SERVICE).send());
+                RawConsul.separateTransactions(consuls.values(), count, Writes.KEYS_AND_SERVICE)
+                        .send());
     }
 
     /** Seconds from a time until {@code count} keys are new in each Consul. */

@@ -54,7 +54,8 @@ final class BulkBench {
         double ours = median(rounds, Round::heliograph);
         report.add(title + ", in three Consuls, median of " + ROUNDS, ours, median(rounds, Round::keysAndServices));
         report.add("… compared with a client that writes no services", ours, median(rounds, Round::keys));
-        report.add("… the first round", rounds.get(0).heliograph(), rounds.get(0).keysAndServices());
+        report.add(
+                "… the first round", rounds.get(0).heliograph(), rounds.get(0).keysAndServices());
     }
 
     private static double median(List<Round> rounds, ToDoubleFunction<Round> part) {

@@ -34,7 +34,8 @@ final class LastWrite {
     }
 
     /** Returns the {@link System#nanoTime} at which the write was seen that made the last Consul complete. */
-    private static long awaitNanos(Collection<ConsulServer> consuls, Predicate<ConsulServer> isComplete, Duration timeout)
+    private static long awaitNanos(
+            Collection<ConsulServer> consuls, Predicate<ConsulServer> isComplete, Duration timeout)
             throws IOException, InterruptedException {
         long started = System.nanoTime();
         long changed = started;

@@ -66,7 +66,12 @@ final class MonitoringBench implements AutoCloseable {
         progress("applying " + count + " clusters");
         String clusters = IntStream.range(0, count)
                 .mapToObj(i -> "  %s: { servers: ['%s', '%s', '%s'], auto-failover: %s }\n"
-                        .formatted(Bench.alias(i), server.apply(i, 1), server.apply(i, 2), server.apply(i, 3), isAutomatic))
+                        .formatted(
+                                Bench.alias(i),
+                                server.apply(i, 1),
+                                server.apply(i, 2),
+                                server.apply(i, 3),
+                                isAutomatic))
                 .collect(Collectors.joining());
         Path file = Files.writeString(Files.createTempFile("clusters", ".yaml"), "clusters:\n" + clusters);
         long started = System.nanoTime();
@@ -171,7 +176,9 @@ final class MonitoringBench implements AutoCloseable {
         countWork("one set-up of automatic failover", () -> apply(true));
         for (int candidate : new int[] {2, 1}) {
             countWork(candidate == 2 ? "one switchover, with its preflight checks" : "… and back", () -> bench.leader()
-                    .post("/v1/clusters/" + Bench.alias(0) + "/switchover", Map.of("candidate", FakeDatabases.address(0, candidate)))
+                    .post(
+                            "/v1/clusters/" + Bench.alias(0) + "/switchover",
+                            Map.of("candidate", FakeDatabases.address(0, candidate)))
                     .orThrow());
         }
         countWork("one automatic failover", () -> {

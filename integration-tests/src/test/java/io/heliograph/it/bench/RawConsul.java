@@ -82,7 +82,8 @@ final class RawConsul {
             URI uri = URI.create(consul.url() + "/v1/txn");
             for (int i = 0; i < clusters; i++) {
                 puts.add(new Burst.Put(
-                        uri, JSON.valueToTree(client.set(head(i), "127.0.0.1:3306")).toString()));
+                        uri,
+                        JSON.valueToTree(client.set(head(i), "127.0.0.1:3306")).toString()));
             }
         }
         return new Burst(puts);

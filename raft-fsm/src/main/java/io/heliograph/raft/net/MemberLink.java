@@ -287,7 +287,7 @@ final class MemberLink {
 
     /**
      * An open connection: sends requests and matches responses by id. If a request times out and nothing at all was
-     * received meanwhile, closes the connection, so that the next request opens a new one instead of waiting for TCP to
+     * received meanwhile, resets the connection, so that the next request opens a new one instead of waiting for TCP to
      * time out.
      */
     private static final class Connection extends SimpleChannelInboundHandler<Frame> {
@@ -328,6 +328,8 @@ final class MemberLink {
         private void timedOut(long id, long sentNanos, Duration timeout) {
             boolean silent = receivedNanos - sentNanos < 0;
             if (fail(id, new TimeoutException("no response within " + timeout.toMillis() + " ms")) && silent) {
+                // a reset, because the kernel would go on retransmitting the request after its caller has given up
+                channel.config().setOption(ChannelOption.SO_LINGER, 0);
                 channel.close();
             }
         }

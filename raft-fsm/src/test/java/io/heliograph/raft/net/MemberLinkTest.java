@@ -9,10 +9,17 @@ import io.netty.channel.ChannelException;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import java.io.DataInputStream;
 import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -25,13 +32,14 @@ class MemberLinkTest {
     private final NameLookup names = new NameLookup(InetAddress::getAllByName);
     private final AtomicBoolean outOfDescriptors = new AtomicBoolean();
     private MemberNetwork b;
+    private MemberLink.NetworkContext shared;
     private MemberLink link;
 
     @BeforeEach
     void open() throws Exception {
         String address = Net.freeAddress();
         b = Net.open("b", address, Map.of());
-        MemberLink.NetworkContext shared = new MemberLink.NetworkContext(
+        shared = new MemberLink.NetworkContext(
                 "test",
                 "a",
                 loops,
@@ -71,6 +79,31 @@ class MemberLinkTest {
         outOfDescriptors.set(false);
 
         assertThat(send()).containsExactly('b');
+    }
+
+    /** After an orderly close, the kernel would deliver the request when the partition ends. */
+    @Test
+    void when_a_member_falls_silent_then_its_connection_is_reset() throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            MemberLink toSilent = new MemberLink(shared, "b", new HostPort("127.0.0.1", silent.getLocalPort()));
+            CompletableFuture<byte[]> response = toSilent.send("who", new byte[0], Duration.ofMillis(200));
+            try (Socket accepted = silent.accept()) {
+                accepted.setSoTimeout((int) Net.PATIENCE.toMillis());
+                DataInputStream in = new DataInputStream(accepted.getInputStream());
+                byte[] hello = in.readNBytes(in.readInt());
+                hello[hello.length - 1] = 'b';
+                accepted.getOutputStream()
+                        .write(ByteBuffer.allocate(Integer.BYTES + hello.length)
+                                .putInt(hello.length)
+                                .put(hello)
+                                .array());
+
+                assertThatThrownBy(in::readAllBytes).isInstanceOf(SocketException.class);
+                assertThatThrownBy(response::join).hasCauseInstanceOf(TimeoutException.class);
+            } finally {
+                toSilent.close();
+            }
+        }
     }
 
     @Tag("ci")

@@ -59,7 +59,8 @@ public sealed interface Command {
         RECORD_STORES(RecordStores.class),
         FORGET_STORES(ForgetStores.class),
         SET_REPLICAS(SetReplicas.class),
-        BATCH(Batch.class);
+        BATCH(Batch.class),
+        STAMPED(Stamped.class);
 
         private static final Map<Class<?>, Type> BY_CLASS =
                 Arrays.stream(values()).collect(Collectors.toMap(type -> type.command, type -> type));
@@ -497,17 +498,47 @@ public sealed interface Command {
      * A command together with its caller.
      *
      * @param by caller, for the history; 1 to {@value #MAX_BY} characters
-     * @param command any other command, except a {@link Batch}
+     * @param command any other command, except a {@link Batch} or a {@link Stamped} one
      */
     record Attributed(String by, Command command) implements Command {
         public Attributed {
             if (by.isEmpty() || by.length() > MAX_BY) {
                 throw new IllegalArgumentException("a caller has 1 to " + MAX_BY + " characters, not " + by.length());
             }
-            if (command instanceof Attributed || command instanceof Batch) {
+            if (command instanceof Attributed || command instanceof Batch || command instanceof Stamped) {
                 throw new IllegalArgumentException("batches and attributed commands are not nested");
             }
         }
+    }
+
+    /**
+     * A write with the time at which it was requested. It is rejected if a later request has written something else
+     * about one of its subjects, so a write that was held up on its way cannot undo that one. Needs format level 2.
+     *
+     * @param stamp microseconds on the group's clock
+     * @param subjects what the command changes: paths with a line feed after each segment. A subject includes those
+     *     that begin with it
+     * @param intent a hash of what the caller wants. Writes with the same intent never reject each other
+     * @param command any other command, except a {@link Batch}
+     */
+    record Stamped(long stamp, List<String> subjects, long intent, Command command) implements Command {
+        /** The {@link FormatLevel} that has introduced it. */
+        public static final int LEVEL = 2;
+
+        public Stamped {
+            subjects = List.copyOf(subjects);
+            if (command instanceof Stamped || command instanceof Batch) {
+                throw new IllegalArgumentException("batches and stamped commands are not nested");
+            }
+        }
+    }
+
+    /** This command without the {@link Stamped} and {@link Attributed} around it. */
+    default Command unwrapped() {
+        if (this instanceof Stamped stamped) {
+            return stamped.command().unwrapped();
+        }
+        return this instanceof Attributed attributed ? attributed.command() : this;
     }
 
     /**
@@ -532,7 +563,10 @@ public sealed interface Command {
             }
         }
 
-        /** The one cluster that a command changes; empty for a command that needs an entry of its own. */
+        /**
+         * The one cluster that a command changes; empty for a command that needs an entry of its own. A node of format
+         * level 1 stops at a batch with any other command, so further ones can join only as {@link Stamped} commands.
+         */
         public static Optional<String> aliasOf(Command command) {
             return Optional.ofNullable(
                     switch (command.type()) {
@@ -551,6 +585,9 @@ public sealed interface Command {
                                 .alias();
                         case ADVANCE_REPARENT -> ((AdvanceReparent) command).alias();
                         case SET_ROLE_STATE -> ((SetRoleState) command).alias();
+                        case STAMPED -> command.unwrapped() instanceof SetMaster publish
+                                ? publish.alias()
+                                : aliasOf(command.unwrapped()).orElse(null);
                         default -> null;
                     });
         }

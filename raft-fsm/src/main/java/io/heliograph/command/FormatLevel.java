@@ -22,7 +22,13 @@ public final class FormatLevel {
     public static final int RELEASED = FIRST;
 
     /** What this version can read. */
-    public static final Support SUPPORTED = new Support(FIRST, Map.of());
+    public static final Support SUPPORTED = new Support(
+            2,
+            Map.of(
+                    "heliograph.log.Command.stamped", Command.Stamped.LEVEL,
+                    "heliograph.log.Refused.superseded", Command.Stamped.LEVEL,
+                    "heliograph.log.GroupState.latest_writes", Command.Stamped.LEVEL,
+                    "heliograph.log.GroupState.dropped_stamp", Command.Stamped.LEVEL));
 
     private FormatLevel() {}
 

@@ -4,6 +4,7 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.net.HostPort;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +47,10 @@ public final class ClusterRegistry {
 
     private final NavigableSet<String> waiting = new ConcurrentSkipListSet<>();
 
+    /** The registered and declared aliases; those that differ only by case are neighbours. */
+    private final NavigableSet<String> spellings =
+            new ConcurrentSkipListSet<>(String.CASE_INSENSITIVE_ORDER.thenComparing(Comparator.naturalOrder()));
+
     /** The sum of the hashes of all clusters. Guarded by the lock of the state machine. */
     private long hash;
 
@@ -54,6 +59,20 @@ public final class ClusterRegistry {
 
     public Optional<RegisteredCluster> get(String alias) {
         return Optional.ofNullable(lookup.get(alias));
+    }
+
+    /** Finds a registered or declared alias that differs from this one only by case. */
+    public Optional<String> otherSpelling(String alias) {
+        return Stream.concat(Stream.ofNullable(spellings.lower(alias)), Stream.ofNullable(spellings.higher(alias)))
+                .filter(alias::equalsIgnoreCase)
+                .findFirst();
+    }
+
+    /** Finds another cluster that has this address as its master, or monitors it. */
+    public Optional<String> otherUser(String alias, HostPort server) {
+        return Stream.concat(aliasesAt(MASTER, server), monitoring(server).map(RegisteredCluster::alias))
+                .filter(other -> !other.equals(alias))
+                .findFirst();
     }
 
     /** Returns the cluster with this head key. */
@@ -174,6 +193,7 @@ public final class ClusterRegistry {
 
     /** Returns false if the alias is registered or declared already. */
     boolean declare(String alias) {
+        spellings.add(alias);
         return !byAlias.containsKey(alias) && waiting.add(alias);
     }
 
@@ -204,7 +224,9 @@ public final class ClusterRegistry {
     }
 
     void put(RegisteredCluster cluster) {
-        lookup.put(cluster.alias(), cluster);
+        if (lookup.put(cluster.alias(), cluster) == null) {
+            spellings.add(cluster.alias());
+        }
         updateIndexes(cluster.alias(), byAlias.put(cluster.alias(), cluster), cluster);
         waiting.remove(cluster.alias());
         putIf(cluster.monitoring().isPresent(), monitored, cluster);
@@ -222,6 +244,7 @@ public final class ClusterRegistry {
 
     void remove(String alias) {
         lookup.remove(alias);
+        spellings.remove(alias);
         updateIndexes(alias, byAlias.remove(alias), null);
         waiting.remove(alias);
         monitored.remove(alias);

@@ -46,6 +46,8 @@ public sealed interface CommandResult permits CommandResult.Done, Refused {
         /** The cluster has changed since the command was proposed. */
         CONCURRENT_CHANGE,
         /** The server is being rebuilt, or is incomplete. */
-        OUT_OF_SERVICE
+        OUT_OF_SERVICE,
+        /** A later request has changed the same thing. */
+        SUPERSEDED
     }
 }

@@ -17,6 +17,19 @@ public sealed interface Refused extends CommandResult {
         return null;
     }
 
+    /** A later request has written something else about the same subject. See {@link LatestWrites}. */
+    record Superseded() implements Refused {
+        @Override
+        public Reason reason() {
+            return Reason.SUPERSEDED;
+        }
+
+        @Override
+        public String message() {
+            return "this request was delayed, and would undo a later change; check the current state before you repeat it";
+        }
+    }
+
     /** No cluster has this alias. */
     record UnknownCluster(String alias) implements Refused {
         @Override

@@ -21,6 +21,7 @@ public final class ReplicatedState {
     private final ClusterRegistry clusters = new ClusterRegistry();
     private final DesiredState desired = new DesiredState(clusters);
     private final MasterHistory history = new MasterHistory();
+    private final LatestWrites latestWrites = new LatestWrites();
     private volatile AccessTokens tokens = AccessTokens.NONE;
     private volatile KnownStores stores = KnownStores.NONE;
     private volatile long notified;
@@ -61,6 +62,10 @@ public final class ReplicatedState {
 
     public MasterHistory history() {
         return history;
+    }
+
+    public LatestWrites latestWrites() {
+        return latestWrites;
     }
 
     /** Revision of the newest change of master that all receivers of notifications have accepted; 0 for none. */

@@ -45,9 +45,14 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
             long snapshotEpoch,
             Map<String, Revision> inherited,
             List<KnownStore> stores,
-            List<String> replicaLists) {
-
-        static GroupState of(String name, ReplicatedState state, List<MasterChange> history) {
+            List<String> replicaLists,
+            List<LatestWrites.LatestWrite> latestWrites,
+            long droppedStamp) {
+        static GroupState of(
+                String name,
+                ReplicatedState state,
+                List<MasterChange> history,
+                List<LatestWrites.LatestWrite> latestWrites) {
             return new GroupState(
                     name,
                     state.group(),
@@ -65,7 +70,9 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
                     state.desired().snapshotEpoch,
                     state.desired().inherited,
                     state.stores().all(),
-                    List.copyOf(state.desired().replicaLists));
+                    List.copyOf(state.desired().replicaLists),
+                    latestWrites,
+                    state.latestWrites().droppedStamp());
         }
     }
 
@@ -84,7 +91,11 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
 
     static Snapshot of(String groupName, ReplicatedState state) {
         return new Snapshot(
-                GroupState.of(groupName, state, state.history().all()),
+                GroupState.of(
+                        groupName,
+                        state,
+                        state.history().all(),
+                        state.latestWrites().all()),
                 state.desired().all().stream().map(StoredWriteSet::of).toList(),
                 List.copyOf(state.clusters().all()));
     }
@@ -110,18 +121,21 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
         state.setRecentFailovers(group.recentFailovers);
         state.desired().snapshotEpoch = group.snapshotEpoch;
         state.desired().inherited.putAll(group.inherited);
+        state.latestWrites().restore(group.latestWrites, group.droppedStamp);
         return state;
     }
 
     /**
-     * Hashes all that a snapshot would contain. The write sets, clusters and changes of master are many, so each is
-     * hashed only when it has changed.
+     * Hashes all that a snapshot would contain. The write sets, clusters, changes of master and latest writes are many,
+     * so each is hashed only when it has changed.
      */
     static long hash(String groupName, ReplicatedState state) {
-        GroupState withoutHistory = GroupState.of(groupName, state, List.of());
+        GroupState withoutLists = GroupState.of(groupName, state, List.of(), List.of());
         return hash(ByteBuffer.allocate(4 * Long.BYTES)
                 .putLong(state.level())
-                .putLong(hash(GROUP.encode(withoutHistory)) + state.history().hash())
+                .putLong(hash(GROUP.encode(withoutLists))
+                        + state.history().hash()
+                        + state.latestWrites().hash())
                 .putLong(state.desired().hash())
                 .putLong(state.clusters().hash())
                 .array());

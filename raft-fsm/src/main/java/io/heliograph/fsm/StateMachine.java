@@ -157,15 +157,14 @@ public final class StateMachine {
                     "command " + index + " was applied already, the last one is " + now.lastIndex());
         }
         Command decoded = CommandCodec.decode(bytes);
-        String by = decoded instanceof Attributed attributed ? attributed.by() : "";
-        List<Command> commands = decoded instanceof Command.Batch batch
-                ? batch.commands()
-                : List.of(decoded instanceof Attributed attributed ? attributed.command() : decoded);
+        List<Command> commands = decoded instanceof Command.Batch batch ? batch.commands() : List.of(decoded);
         List<byte[]> results = new ArrayList<>();
         boolean isConfigured = false;
         for (Command command : commands) {
-            CommandResult result = decide(now, index, command, by);
-            isConfigured |= result instanceof Done done && done.changed() && CONFIGURING.contains(command.type());
+            CommandResult result = decide(now, index, command, "");
+            isConfigured |= result instanceof Done done
+                    && done.changed()
+                    && CONFIGURING.contains(command.unwrapped().type());
             results.add(ResultCodec.encode(result));
         }
         now.applied(index);
@@ -236,8 +235,28 @@ public final class StateMachine {
             case RECORD_STORES -> withoutKeys(now.setStores(now.stores().after((Command.RecordStores) command)));
             case FORGET_STORES -> withoutKeys(now.setStores(now.stores().after((Command.ForgetStores) command)));
             case RAISE_LEVEL -> groups.raiseLevel(now, (RaiseLevel) command);
-            case ATTRIBUTED, BATCH -> throw new IllegalStateException(command.type() + " is not nested");
+            case ATTRIBUTED -> decide(now, index, ((Attributed) command).command(), ((Attributed) command).by());
+            case STAMPED -> decideInOrder(now, index, (Command.Stamped) command);
+            case BATCH -> throw new IllegalStateException("a batch is not nested");
         };
+    }
+
+    /** A write also counts if its subject does not exist: the request that creates it may still be on its way. */
+    private CommandResult decideInOrder(ReplicatedState now, long index, Command.Stamped write) {
+        if (now.latestWrites().supersede(write)) {
+            return new Refused.Superseded();
+        }
+        CommandResult result = decide(now, index, write.command(), "");
+        if (result instanceof Done || isAbsent((Refused) result)) {
+            now.latestWrites().record(write);
+        }
+        return result;
+    }
+
+    private static boolean isAbsent(Refused refused) {
+        return refused instanceof Refused.UnknownCluster
+                || refused instanceof Refused.UnknownKey
+                || refused instanceof Refused.UnknownToken;
     }
 
     /** Encodes the state: the same bytes on every node that applied the same commands. */

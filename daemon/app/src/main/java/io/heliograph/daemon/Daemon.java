@@ -33,6 +33,7 @@ import io.heliograph.daemon.log.Logging;
 import io.heliograph.daemon.masters.AddressRefresher;
 import io.heliograph.daemon.masters.AddressResolver;
 import io.heliograph.daemon.masters.FormatUpgrade;
+import io.heliograph.daemon.masters.GroupClock;
 import io.heliograph.daemon.masters.PeriodicTask;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.metrics.Metrics;
@@ -325,6 +326,8 @@ public final class Daemon implements AutoCloseable {
         StateMachine machine = node.machine();
         FormatUpgrade upgrade = new FormatUpgrade(log, machine::state, writes, FormatLevel.SUPPORTED.highest());
         parts.add(PeriodicTask.start("format-upgrade", FormatUpgrade.PAUSE, upgrade::check));
+        parts.add(new PeriodicTask("group-clock", GroupClock.FIRST_PAUSE, writes.groupClock()::synchronize))
+                .start();
         AddressRefresher names = new AddressRefresher(log, machine::state, writes);
         parts.add(PeriodicTask.start("address-refresher", AddressRefresher.PAUSE, names::round));
     }

@@ -15,6 +15,7 @@ import io.heliograph.daemon.ha.runtime.Doctor;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.ha.runtime.NamedServers;
 import io.heliograph.daemon.masters.Decision;
+import io.heliograph.daemon.masters.Intent;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.CommandResult.Reason;
@@ -25,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -40,7 +42,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Threads: any. The methods block until their writes have an outcome.
  */
 public record ClusterSetup(
-        String nodeId, Supplier<ReplicatedState> state, LiveController controller, WriteService service) {
+        String nodeId,
+        Supplier<ReplicatedState> state,
+        LiveController controller,
+        WriteService service,
+        NameCheck names) {
 
     /**
      * Registers a cluster, or adds servers to a registered one.
@@ -49,12 +55,18 @@ public record ClusterSetup(
      * @param servers see {@link SettingsPatch#adding}; null if the request names no servers
      */
     public WriteOutcome add(String alias, HostPort master, boolean unresolvedOk, @Nullable SettingsPatch servers) {
+        return names.check(alias, servers == null ? List.of(master) : servers.added())
+                .thenWrite(checked -> names.registering(alias, () -> addChecked(alias, master, unresolvedOk, servers)));
+    }
+
+    private WriteOutcome addChecked(
+            String alias, HostPort master, boolean unresolvedOk, @Nullable SettingsPatch servers) {
         if (servers == null) {
             WriteOutcome outcome = service.add(alias, master, unresolvedOk, null);
             RegisteredCluster cluster = state.get().clusters().get(alias).orElse(null);
             return outcome instanceof WriteOutcome.Committed added && !added.changed() && cluster != null
                     ? warnOfOtherMaster(cluster, master, added)
-                    : outcome;
+                    : names.warnOfOtherCluster(alias, master, outcome);
         }
         RegisteredCluster known = state.get().clusters().get(alias).orElse(null);
         if (known != null) {
@@ -82,8 +94,16 @@ public record ClusterSetup(
         WriteOutcome.Committed unchanged = warnOfOtherMaster(cluster, namedMaster, service.unchanged(cluster));
         ClusterSettings current = cluster.settings().orElse(null);
         return patch.applyTo(current, cluster.master().address())
-                .thenWrite(next ->
-                        next.equals(current) ? unchanged : combined(cluster.alias(), unchanged, apply(cluster, patch)));
+                .thenWrite(next -> next.equals(current)
+                        ? restate(cluster, next).orElse(unchanged)
+                        : combined(cluster.alias(), unchanged, apply(cluster, patch)));
+    }
+
+    /** An earlier request that is still on its way must not undo these settings, either. */
+    private Optional<WriteOutcome> restate(RegisteredCluster cluster, ClusterSettings settings) {
+        return Intent.of(new Command.ConfigureCluster(
+                        cluster.alias(), cluster.master().address(), settings, settings))
+                .flatMap(service::claim);
     }
 
     record NewCluster(String alias, HostPort master, boolean unresolvedOk, ClusterSettings settings) {}
@@ -103,7 +123,7 @@ public record ClusterSetup(
         String alias = wanted.alias();
         ClusterSettings settings = wanted.settings();
         WriteOutcome first = service.add(alias, wanted.master(), wanted.unresolvedOk(), withoutAutoFailover(settings));
-        if (!(first instanceof WriteOutcome.Committed added)) {
+        if (!(names.warnOfOtherCluster(alias, wanted.master(), first) instanceof WriteOutcome.Committed added)) {
             return first;
         }
         if (added.changed()) {
@@ -188,7 +208,9 @@ public record ClusterSetup(
         if (patch.stopsMonitoring()) {
             return warnOfLeftovers(cluster, null, service.configure(cluster, null));
         }
-        return patch.applyTo(cluster.settings().orElse(null), cluster.master().address())
+        return names.check(cluster.alias(), patch.added())
+                .flatMap(checked -> patch.applyTo(
+                        cluster.settings().orElse(null), cluster.master().address()))
                 .flatMap(next -> checkHooks(cluster.policy(), next))
                 .thenWrite(next -> configure(cluster, next, patch.force(), prober));
     }

@@ -59,6 +59,14 @@ public record Declarations(
      */
     public Decision<Plan> plan(
             String alias, @Nullable RegisteredCluster known, @Nullable ClusterSettings declared, boolean isForced) {
+        return setup.names()
+                .check(alias, declared == null ? List.of() : declared.servers())
+                .flatMap(checked -> planChecked(alias, known, declared, isForced))
+                .map(plan -> new Plan(plan.master(), () -> setup.names().registering(alias, plan.write())));
+    }
+
+    private Decision<Plan> planChecked(
+            String alias, @Nullable RegisteredCluster known, @Nullable ClusterSettings declared, boolean isForced) {
         if (declared == null) {
             return known == null
                     ? Decision.of(new Plan(null, () -> service.append(new Command.DeclareCluster(alias))))

@@ -54,7 +54,7 @@ public record SettingsPatch(
         return Boolean.FALSE.equals(monitor);
     }
 
-    private List<HostPort> added() {
+    List<HostPort> added() {
         return requireNonNullElse(addServers, List.of());
     }
 

@@ -11,7 +11,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Publish a new master to the stores of every data centre.",
             "Use this after you or another tool have promoted a server. The command changes no"
-                    + " database server, and does not check that the new master has the old master's data. To"
+                    + " database server. If the cluster is monitored, the nodes check that the server is writable, and has the old master's transactions. To"
                     + " let Heliograph promote a replica, use switchover or failover."
         },
         footer = {
@@ -55,7 +55,7 @@ final class PublishCommand extends WriteCommand {
     @Option(
             names = "--force",
             description = "Override the checks whose error message offers --force. This publishes a server even"
-                    + " if it is read-only, unreachable or not monitored, or has been replaced as the master."
+                    + " if it is read-only, unreachable or not monitored, lacks transactions, or has been replaced as the master."
                     + " Any writes that the server lacks are lost.")
     boolean force;
 

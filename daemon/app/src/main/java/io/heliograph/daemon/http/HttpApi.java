@@ -2,6 +2,7 @@ package io.heliograph.daemon.http;
 
 import io.heliograph.daemon.admin.ClusterSetup;
 import io.heliograph.daemon.admin.Declarations;
+import io.heliograph.daemon.admin.NameCheck;
 import io.heliograph.daemon.admin.PublishCheck;
 import io.heliograph.daemon.auth.KnownTokens;
 import io.heliograph.daemon.config.Configuration;
@@ -35,6 +36,7 @@ import io.heliograph.daemon.http.v1.NotifyApi;
 import io.heliograph.daemon.http.v1.OverviewApi;
 import io.heliograph.daemon.http.v1.PausesApi;
 import io.heliograph.daemon.http.v1.PendingApi;
+import io.heliograph.daemon.http.v1.PublishApi;
 import io.heliograph.daemon.http.v1.RebuildApi;
 import io.heliograph.daemon.http.v1.RejoinApi;
 import io.heliograph.daemon.http.v1.ReloadApi;
@@ -85,34 +87,31 @@ public final class HttpApi {
                         node.warnings()),
                 controller);
         metrics.watchHealth(health::cached);
-        WriteHandler writes = new WriteHandler(node, server.threads());
+        WriteHandler writes = new WriteHandler(node, service, server.threads());
         MembersApi members = new MembersApi(node, service, writes);
         EventsApi events = new EventsApi(node, health);
 
         ClusterJson json = new ClusterJson(node, controller, health);
         DryRuns dryRuns = new DryRuns(node, controller);
-        ClusterSetup setup = new ClusterSetup(node.id(), node::state, controller, service);
+        NameCheck names = new NameCheck(node::state);
+        ClusterSetup setup = new ClusterSetup(node.id(), node::state, controller, service, names);
         Declarations declarations = new Declarations(node.id(), node::state, controller, service, setup);
         Router router = new Router();
 
         StatusApi status = new StatusApi(health);
         status.addTo(router);
-        new ClustersApi(
-                        node,
-                        service,
-                        writes,
-                        json,
-                        new PublishCheck(node.log(), node::state, node.caughtUp(), controller, service),
-                        new ClusterRename(node, service, controller),
-                        setup)
+        new ClustersApi(node, service, writes, json, new ClusterRename(node, service, controller, names), setup)
                 .addTo(router);
+        PublishCheck publishCheck =
+                new PublishCheck(node.log(), node::state, node.caughtUp(), controller, service, server.writers());
+        new PublishApi(node, service, writes, publishCheck, names).addTo(router);
         new EntriesApi(node, service, writes).addTo(router);
-        new LeaderApi(node.log()).addTo(router);
+        new LeaderApi(node.log(), writes).addTo(router);
         new SnapshotsApi(node).addTo(router);
         new SettingsApi(node, setup, service, writes, json).addTo(router);
         new UnsafeApi(node, setup, service, writes, json).addTo(router);
         new DeclarationsApi(node, writes, declarations).addTo(router);
-        new TopologyApi(node, controller, health, service, writes).addTo(router);
+        new TopologyApi(node, controller, health).addTo(router);
         new DoctorApi(node, controller, declarations).addTo(router);
         new ReparentApi(node, service, writes, json).addTo(router);
         new AbortApi(node, controller, health, service, writes, dryRuns).addTo(router);
@@ -127,13 +126,13 @@ public final class HttpApi {
         new PendingApi(node).addTo(router);
         new OverviewApi(node, status, controller).addTo(router);
         events.addTo(router);
-        new HealthApi(node, controller, metrics).addTo(router);
+        new HealthApi(node, controller, metrics, service.groupClock()).addTo(router);
         new ReloadApi(reload).addTo(router);
         new DebugApi(node.log(), new NodeReport(node.configuration(), reloaded, node::state, controller)).addTo(router);
         new StaticFiles().addTo(router);
-        new OrchestratorRaftApi(node, members).addTo(router);
+        new OrchestratorRaftApi(node, members, writes).addTo(router);
         Router guarded = router.guardedBy(new ReadGuard(node));
-        new OrchestratorClustersApi(node, service, writes, controller).addTo(guarded);
+        new OrchestratorClustersApi(node, service, writes, controller, names).addTo(guarded);
         new OrchestratorInstancesApi(node, controller).addTo(guarded);
 
         Runnable endWaits = () -> {
@@ -142,7 +141,7 @@ public final class HttpApi {
             events.close();
         };
         server.serve(router, endWaits, metrics::requestCompleted);
-        server.threads().execute(ClustersApi::prepare);
+        server.threads().execute(PublishApi::prepare);
         return health;
     }
 }

@@ -53,6 +53,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -86,6 +87,9 @@ public final class WriteService {
 
     private static final Logger LOG = LoggerFactory.getLogger(WriteService.class);
 
+    /** All commands of a request have the same stamp, so that none supersedes another. */
+    private record Request(Origin origin, long stamp) {}
+
     private final ReplicatedLog log;
     private final Supplier<ReplicatedState> state;
     private final LongSupplier storesHighestEpoch;
@@ -96,6 +100,11 @@ public final class WriteService {
     private final FormatLevel.Support formats;
     private final MasterAddresses addresses;
     private final CommandBatcher batcher;
+    private final GroupClock groupClock;
+
+    /** The request that this thread is serving; see {@link #onBehalfOf}. */
+    @SuppressWarnings("ThreadLocalUsage") // one instance for each node
+    private final ThreadLocal<@Nullable Request> request = new ThreadLocal<>();
 
     private final Object epochLock = new Object();
     /** The term in which this node made sure that the group has its epoch. */
@@ -126,6 +135,40 @@ public final class WriteService {
         this.formats = formats;
         this.addresses = new MasterAddresses(log, state, resolver);
         this.batcher = new CommandBatcher(MAX_BATCH_WAIT, entry -> log.append(entry, timeout));
+        this.groupClock = new GroupClock(log, state, clock.instant(), System::nanoTime);
+    }
+
+    public GroupClock groupClock() {
+        return groupClock;
+    }
+
+    /**
+     * Runs a caller's write. Each command that it appends on this thread is rejected if it would undo a write that was
+     * requested later. That needs format level 2.
+     */
+    public WriteOutcome onBehalfOf(Origin origin, Supplier<WriteOutcome> write) {
+        request.set(new Request(origin, origin.stampOn(groupClock)));
+        try {
+            return write.get();
+        } finally {
+            request.remove();
+        }
+    }
+
+    /**
+     * Orders a request that appends no command of its own among the others, as {@link #onBehalfOf} does.
+     *
+     * @return empty if the request may proceed
+     */
+    public Optional<WriteOutcome> claim(Intent intent) {
+        return isStamping()
+                ? Optional.of(append(new Command.Barrier(), intent))
+                        .filter(outcome -> !(outcome instanceof WriteOutcome.Committed))
+                : Optional.empty();
+    }
+
+    private boolean isStamping() {
+        return state.get().level() >= Command.Stamped.LEVEL;
     }
 
     /** As {@link #add(String, HostPort, boolean, ClusterSettings)}, for an unmonitored cluster. */
@@ -447,6 +490,33 @@ public final class WriteService {
                         : "no majority responded within " + timeout.toMillis() + " ms; see heliograph status"));
     }
 
+    /**
+     * Waits until this node has applied what the leader knows to be committed. Appends nothing. If that leader fails,
+     * it asks the next one as soon as it is elected.
+     *
+     * @return empty on success
+     */
+    public Optional<WriteOutcome> followLeader() {
+        long end = System.nanoTime() + timeout.toNanos();
+        CompletableFuture<Boolean> attempt = CompletableFuture.completedFuture(false);
+        long askedInTerm = -1;
+        do {
+            long term = log.status().term();
+            if (term != askedInTerm || !attempt.getNow(true)) {
+                askedInTerm = term;
+                attempt = log.catchUp(timeout).handle((index, failure) -> failure == null);
+            }
+            if (attempt.copy()
+                    .completeOnTimeout(false, PAUSE.toMillis(), TimeUnit.MILLISECONDS)
+                    .join()) {
+                return Optional.empty();
+            } else if (!attempt.getNow(true)) {
+                LockSupport.parkNanos(PAUSE.toNanos());
+            }
+        } while (System.nanoTime() - end < 0);
+        return Optional.of(new WriteOutcome.Unavailable("this node cannot reach a leader; see heliograph status"));
+    }
+
     private WriteOutcome submit(List<RegisteredCluster> clusters) {
         Resolved resolved = addresses
                 .resolve(clusters.stream().map(RegisteredCluster::master).toList(), Purpose.REQUEST)
@@ -570,9 +640,21 @@ public final class WriteService {
                             Master master = resolved.masters().get(0);
                             SetMaster filled = new SetMaster(
                                     set.alias(), prefix, master, null, false, set.reason(), set.decidedAt(), 0);
-                            return startAppend(command.apply(filled)).thenApply(outcome -> warn(resolved, outcome));
+                            return startAppend(stampIfNewMaster(command.apply(filled), filled))
+                                    .thenApply(outcome -> warn(resolved, outcome));
                         },
                         executor);
+    }
+
+    /** A request from before a failover must not undo it. */
+    private Command stampIfNewMaster(Command command, SetMaster set) {
+        boolean isNew = state.get()
+                .clusters()
+                .get(set.alias())
+                .filter(cluster ->
+                        !cluster.master().address().equals(set.master().address()))
+                .isPresent();
+        return isNew && isStamping() ? Intent.of(command).orElseThrow().stamp(groupClock.now(), command) : command;
     }
 
     /** Raises the epoch to at least this one and gives all write sets a revision of it. */
@@ -587,7 +669,29 @@ public final class WriteService {
 
     /** Appends a command that needs no key prefix, IP addresses or time of this node. */
     public WriteOutcome append(Command command) {
-        return startAppend(command).join();
+        return Intent.of(command).map(intent -> append(command, intent)).orElseGet(() -> startAppend(command)
+                .join());
+    }
+
+    private WriteOutcome append(Command command, Intent intent) {
+        // a node that has just started, or was cut off, may not know the level yet
+        Optional<WriteOutcome> failure = isStamping() || log.status().hasQuorum() ? Optional.empty() : catchUp();
+        if (failure.isPresent()) {
+            return failure.get();
+        }
+        Request served = request.get();
+        if (served == null || !isStamping()) {
+            return startAppend(command).join();
+        }
+        WriteOutcome outcome =
+                startAppend(intent.stamp(served.stamp(), command)).join();
+        if (outcome instanceof WriteOutcome.Refused refused
+                && refused.reason() == CommandResult.Reason.SUPERSEDED
+                && served.origin().isRacing()) {
+            request.set(new Request(served.origin(), groupClock.now()));
+            return append(command, intent);
+        }
+        return outcome;
     }
 
     /**
@@ -608,6 +712,9 @@ public final class WriteService {
 
     /** Rejects a command that a member could not read: that member would stop. */
     private Optional<WriteOutcome> checkLevel(Command command) {
+        if (state.get().level() >= formats.highest()) {
+            return Optional.empty();
+        }
         int needed = formats.levelOf(command);
         if (needed <= state.get().level()) {
             return Optional.empty();

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.Reparent;
+import io.heliograph.daemon.admin.NameCheck;
 import io.heliograph.daemon.admin.Pauses;
 import io.heliograph.daemon.admin.Reparents;
 import io.heliograph.daemon.ha.explain.SetupText;
@@ -46,7 +47,7 @@ import java.util.function.Function;
  * only if this node monitors its servers.
  */
 public record OrchestratorClustersApi(
-        LocalNode node, WriteService writes, WriteHandler handler, LiveController controller) {
+        LocalNode node, WriteService writes, WriteHandler handler, LiveController controller, NameCheck names) {
 
     private static final int PAGE_SIZE = 20;
     private static final int MAX_PAGE = 1_000_000;
@@ -238,7 +239,7 @@ public record OrchestratorClustersApi(
             return OrchestratorResponses.error("set-cluster-alias: no alias given");
         }
         try {
-            WriteOutcome outcome = handler.commit(request, () -> new ClusterRename(node, writes, controller)
+            WriteOutcome outcome = handler.commit(request, () -> new ClusterRename(node, writes, controller, names)
                     .run(request, () -> writes.aliasOfHint(hint), alias));
             String warnings = outcome instanceof WriteOutcome.Committed done
                             && !done.warnings().isEmpty()

@@ -20,6 +20,8 @@ import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.v1.MembersApi;
 import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.masters.Intent;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
@@ -56,12 +58,14 @@ public final class OrchestratorRaftApi {
     private final String self;
     private final ReplicatedLog log;
     private final MembersApi members;
+    private final WriteHandler writes;
     /** An empty query: a response from any version shows that the member is reachable. */
     private final GroupQuery<Empty, Empty> ping;
 
     private volatile @Nullable ReachableMembers reachable;
 
-    public OrchestratorRaftApi(LocalNode node, MembersApi members) {
+    public OrchestratorRaftApi(LocalNode node, MembersApi members, WriteHandler writes) {
+        this.writes = writes;
         this.configuration = node.configuration();
         this.self = node.id();
         this.log = node.log();
@@ -242,7 +246,7 @@ public final class OrchestratorRaftApi {
 
     private ApiResponse transferLeadership(ApiRequest request) {
         String name = request.path("node");
-        return transferLeadership(member(name), "Asynchronously yielded", NullNode.getInstance(), name);
+        return transferLeadership(request, member(name), "Asynchronously yielded", NullNode.getInstance(), name);
     }
 
     /** Transfers leadership to the first voter whose id or address contains the hint. */
@@ -252,17 +256,23 @@ public final class OrchestratorRaftApi {
                 .filter(GroupMember::voting)
                 .filter(each -> (each.id() + ' ' + each.raft() + ' ' + each.http()).contains(hint))
                 .findFirst();
-        return transferLeadership(member, "Asynchronously yielded by hint " + hint, TextNode.valueOf(hint), hint);
+        return transferLeadership(
+                request, member, "Asynchronously yielded by hint " + hint, TextNode.valueOf(hint), hint);
     }
 
     private ApiResponse transferLeadership(
-            Optional<GroupMember> member, String message, JsonNode details, String name) {
+            ApiRequest request, Optional<GroupMember> member, String message, JsonNode details, String name) {
         if (member.isEmpty() || !member.get().voting()) {
             return OrchestratorResponses.error("Cannot yield: no member with a vote is known as " + name);
         }
         RaftStatus status = log.status();
         if (!status.hasQuorum() || status.leader().isEmpty()) {
             return OrchestratorResponses.error("Cannot yield: there is no leader");
+        }
+        Optional<WriteOutcome> refusal =
+                writes.claim(request, Intent.ofLeader(member.get().id()));
+        if (refusal.isPresent()) {
+            return OrchestratorResponses.notWritten(refusal.get());
         }
         try {
             log.transferLeadership(member.get().id(), TRANSFER_TIMEOUT)

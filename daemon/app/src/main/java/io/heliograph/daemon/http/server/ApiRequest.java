@@ -3,6 +3,7 @@ package io.heliograph.daemon.http.server;
 import io.heliograph.daemon.auth.AuthenticatedCaller;
 import io.heliograph.daemon.auth.Caller;
 import io.heliograph.daemon.auth.Role;
+import io.heliograph.daemon.masters.Origin;
 import io.heliograph.daemon.masters.WriteOutcome;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -24,10 +25,18 @@ public final class ApiRequest {
     private final Fields query;
     private final byte[] body;
     private final AuthenticatedCaller sender;
+    private final long arrivalNanos;
     private volatile @Nullable WriteOutcome outcome;
     private volatile boolean isDryRun;
 
-    ApiRequest(Request request, Map<String, String> pathValues, byte[] body, AuthenticatedCaller sender) {
+    /** @param arrivalNanos see {@link Origin#arrivalNanos} */
+    ApiRequest(
+            Request request,
+            Map<String, String> pathValues,
+            byte[] body,
+            AuthenticatedCaller sender,
+            long arrivalNanos) {
+        this.arrivalNanos = arrivalNanos;
         this.request = request;
         this.pathValues = pathValues;
         this.body = body;
@@ -89,6 +98,17 @@ public final class ApiRequest {
     /** Whether the header {@code Accept} names HTML, as that of a browser does. */
     public boolean acceptsHtml() {
         return request.getHeaders().contains(HttpHeader.ACCEPT, "text/html");
+    }
+
+    /** Browsers send the first header only to a secure origin. */
+    boolean isFromBrowser() {
+        return request.getHeaders().contains("Sec-Fetch-Site")
+                || request.getHeaders().contains(HttpHeader.ACCEPT_LANGUAGE);
+    }
+
+    /** When the caller has made the request. */
+    public Origin origin() {
+        return new Origin(StampCookie.of(request), arrivalNanos);
     }
 
     public boolean isDelete() {

@@ -30,7 +30,9 @@ public final class ApiServer implements AutoCloseable {
     /** Idle timeout while {@link #MAX_CONNECTIONS} are open. */
     private static final long IDLE_MILLIS_WHEN_FULL = 2_000;
 
-    private static final int BACKLOG = 256;
+    /** A client whose connection does not fit into the queue repeats its attempt only after a second. */
+    private static final int BACKLOG = MAX_CONNECTIONS;
+
     private static final long GRACE_MILLIS = 300;
     private static final long POLL_MILLIS = 10;
 
@@ -82,11 +84,13 @@ public final class ApiServer implements AutoCloseable {
                 MAX_CONNECTIONS * 3 / 4,
                 largeResponses::hasRejectedRecently);
         connector.addBean(slowClients);
+        ArrivalTimes arrivals = new ArrivalTimes(System::nanoTime, threads);
         RequestDispatcher dispatcher = new RequestDispatcher(
                 new RequestAuthorizer(authenticator, settings),
                 new BodyReader(timeouts.body()),
                 largeResponses,
-                slowClients);
+                slowClients,
+                arrivals);
         server.setHandler(dispatcher);
         server.setErrorHandler(new RequestDispatcher.JettyErrorHandler());
         try {
@@ -96,7 +100,15 @@ public final class ApiServer implements AutoCloseable {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             throw new IOException("cannot listen on http.listen " + settings.listen() + ": " + cause.getMessage(), e);
         }
+        tick(arrivals, connector);
         return new ApiServer(server, connector, dispatcher);
+    }
+
+    private static void tick(ArrivalTimes arrivals, ServerConnector connector) {
+        if (connector.isRunning()) {
+            arrivals.tick();
+            connector.getScheduler().schedule(() -> tick(arrivals, connector), ArrivalTimes.TICK);
+        }
     }
 
     private static ServerConnector connector(Server server, Configuration.Http settings) throws IOException {
@@ -147,6 +159,11 @@ public final class ApiServer implements AutoCloseable {
     /** The server's threads, for handlers that continue a request later. */
     public Executor threads() {
         return server.getThreadPool();
+    }
+
+    /** The threads for writes, for handlers that commit one later. */
+    public Executor writers() {
+        return dispatcher.writers();
     }
 
     /**

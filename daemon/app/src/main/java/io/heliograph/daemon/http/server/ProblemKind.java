@@ -43,7 +43,7 @@ public enum ProblemKind {
     NOT_PUBLISHED(
             409,
             "Not published",
-            "If the server really is the master, publish it manually: heliograph publish ALIAS HOST:PORT."),
+            "If the server really is the master, run heliograph publish ALIAS HOST:PORT --force."),
     NOT_JSON(415, "Unsupported media type", "Nothing was changed. Send JSON with Content-Type: application/json."),
     TOO_LARGE(413, "Too large", "Nothing was changed. Send less data, or several requests."),
     NOT_HTTP(400, "Bad request", "Send HTTP/1.1 with a shorter path or fewer headers."),

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -83,6 +84,7 @@ public final class RequestDispatcher extends Handler.Abstract {
     private final BodyReader bodies;
     private final LargeResponseLimiter largeResponses;
     private final SlowClientMonitor slowClients;
+    private final ArrivalTimes arrivals;
     private volatile @Nullable Router router;
     private volatile boolean draining;
     private volatile boolean stopping;
@@ -92,7 +94,9 @@ public final class RequestDispatcher extends Handler.Abstract {
             RequestAuthorizer authorizer,
             BodyReader bodies,
             LargeResponseLimiter largeResponses,
-            SlowClientMonitor slowClients) {
+            SlowClientMonitor slowClients,
+            ArrivalTimes arrivals) {
+        this.arrivals = arrivals;
         this.authorizer = authorizer;
         this.bodies = bodies;
         this.largeResponses = largeResponses;
@@ -113,6 +117,10 @@ public final class RequestDispatcher extends Handler.Abstract {
     List<Router.RouteInfo> routes() {
         Router current = router;
         return current == null ? List.of() : current.routes();
+    }
+
+    Executor writers() {
+        return writers;
     }
 
     /** Closes each connection after its next response. */
@@ -225,13 +233,20 @@ public final class RequestDispatcher extends Handler.Abstract {
         AtomicReference<@Nullable ApiRequest> received = new AtomicReference<>();
         CompletableFuture<ApiResponse> result;
         try {
+            long arrivalNanos = arrivals.earliest(request.getBeginNanoTime());
+            boolean isAfterFreeze = arrivals.isAfterFreeze();
             AuthenticatedCaller sender = authorize(request, route.access());
             if (changesState) {
                 checkCluster(sender.caller(), route.pathValues());
+                if (StampCookie.of(request).isEmpty() && isAfterFreeze) {
+                    throw new HttpProblem(
+                            ProblemKind.BUSY,
+                            "this node was frozen, and cannot tell how long this request has waited; try again");
+                }
             }
             result = bodies.read(request, route.access().maxBodyBytes())
                     .thenCompose(body -> {
-                        ApiRequest apiRequest = new ApiRequest(request, route.pathValues(), body, sender);
+                        ApiRequest apiRequest = new ApiRequest(request, route.pathValues(), body, sender, arrivalNanos);
                         received.set(apiRequest);
                         if (request.getHttpURI().getPath().startsWith("/v1/")) {
                             if (changesState) {

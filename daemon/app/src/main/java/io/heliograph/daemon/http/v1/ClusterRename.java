@@ -1,6 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
 import io.heliograph.command.Command;
+import io.heliograph.daemon.admin.NameCheck;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -15,7 +16,7 @@ import java.util.function.Supplier;
  * Renames a cluster for both APIs. The alias selects the logins that the nodes send to a monitored cluster's servers,
  * so only an administrator may change it.
  */
-public record ClusterRename(LocalNode node, WriteService service, LiveController controller) {
+public record ClusterRename(LocalNode node, WriteService service, LiveController controller, NameCheck names) {
 
     /**
      * Blocks until the write has an outcome, which warns if this node's logins change. Any thread may call it.
@@ -38,7 +39,7 @@ public record ClusterRename(LocalNode node, WriteService service, LiveController
         if (isMonitored) {
             SettingsApi.requireAdmin(request, "renaming a monitored cluster");
         }
-        WriteOutcome outcome = service.rename(from, to);
+        WriteOutcome outcome = names.checkAlias(to, from).thenWrite(checked -> service.rename(from, to));
         return isMonitored && outcome instanceof WriteOutcome.Committed done && !controller.hasSameLogins(from, to)
                 ? done.with(List.of("the cluster's database logins have changed, because topology.clusters differs for "
                         + from + " and " + to + "; to keep them, correct that on every node, and reload"))

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.admin.ClusterSetup;
-import io.heliograph.daemon.admin.PublishCheck;
 import io.heliograph.daemon.auth.Caller;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
@@ -13,39 +12,24 @@ import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
-import io.heliograph.daemon.json.Range;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
-import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
-import java.util.List;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** {@code /v1/clusters} and {@code /v1/submit}: lists and removes clusters, and publishes their masters. */
+/** {@code /v1/clusters} and {@code /v1/submit}: lists, renames and removes clusters, and publishes them again. */
 public record ClustersApi(
         LocalNode node,
         WriteService service,
         WriteHandler writes,
         ClusterJson json,
-        PublishCheck publishCheck,
         ClusterRename renames,
         ClusterSetup setup) {
-
-    @RequestSchema("publish")
-    record Publish(
-            HostPort master,
-            boolean register,
-            @Nullable HostPort expected,
-            @Range(min = 1) @Nullable Long generation,
-            @Nullable String reason,
-            boolean force) {}
 
     @RequestSchema("renameCluster")
     record Rename(String alias) {}
@@ -57,18 +41,12 @@ public record ClustersApi(
         router.add("GET", "/v1/clusters", node.read(this::list))
                 .add("GET", "/v1/clusters/{alias}", node.read(this::get))
                 .addAsync("DELETE", "/v1/clusters/{alias}", this::remove)
-                .addAsync("PUT", "/v1/clusters/{alias}/master", this::publish)
                 .addAsync("POST", "/v1/clusters/{alias}/rename", this::rename)
                 .addAsync("POST", "/v1/clusters/{alias}/submit", request -> {
                     String alias = Fields.alias(request);
                     return writes.write(request, () -> service.submitAlias(alias));
                 })
                 .addAsync("POST", "/v1/submit", request -> writes.write(request, service::submitAll));
-    }
-
-    /** Speeds up the first publish, which may be part of an outage. */
-    public static void prepare() {
-        Json.prepare(Publish.class, WriteHandler.Written.class);
     }
 
     private ApiResponse list(ApiRequest request) {
@@ -132,32 +110,6 @@ public record ClustersApi(
         return "the cluster '" + alias
                 + "' is not monitored; name its master and its replicas with heliograph cluster configure " + alias
                 + " --server";
-    }
-
-    private CompletableFuture<ApiResponse> publish(ApiRequest request) {
-        String alias = Fields.alias(request);
-        Publish body = Json.body(request.body(), Publish.class);
-        long generation = Objects.requireNonNullElse(body.generation(), 0L);
-        HostPort master = body.master();
-        String reason = Fields.reason(body.reason());
-        Optional<WriteOutcome> failure = body.force() ? Optional.empty() : publishCheck.catchUpFor(alias, master);
-        if (failure.isPresent()) {
-            return writes.write(request, failure::get);
-        }
-        String known = service.aliasOf(alias, master);
-        if (body.register()) {
-            checkSpace(node, known);
-        }
-        PublishCheck.Approval approval = body.force()
-                ? new PublishCheck.Approval(master, List.of())
-                : HttpProblem.require(publishCheck.check(known, master));
-        String by = request.caller().nameInHistory();
-        return writes.write(request, () -> {
-            checkOwnership(request, service, alias, approval.master());
-            WriteOutcome outcome =
-                    service.publish(alias, approval.master(), body.register(), body.expected(), generation, reason, by);
-            return outcome instanceof WriteOutcome.Committed done ? done.with(approval.warnings()) : outcome;
-        });
     }
 
     private CompletableFuture<ApiResponse> rename(ApiRequest request) {

@@ -8,7 +8,9 @@ import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
+import io.heliograph.daemon.http.server.StampCookie;
 import io.heliograph.daemon.http.write.LocalNode;
+import io.heliograph.daemon.masters.GroupClock;
 import io.heliograph.daemon.metrics.Metrics;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -20,7 +22,7 @@ import java.util.Set;
  * Health checks and metrics of this node, and the checks for proxies whether a server is the master or a usable
  * replica. A store that is down does not make the node unhealthy.
  */
-public record HealthApi(LocalNode node, LiveController controller, Metrics metrics) {
+public record HealthApi(LocalNode node, LiveController controller, Metrics metrics, GroupClock clock) {
 
     /** A node counts as isolated after this many election timeouts without a quorum. */
     private static final int ELECTIONS = 10;
@@ -28,14 +30,23 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
     private static final String OUTDATED = "unknown: this node has no quorum, or has not caught up yet\n";
 
     public void addTo(Router router) {
-        router.add("GET", "/health/live", RouteAccess.OPEN, request -> ApiResponse.text(200, "live\n"))
+        router.add(
+                        "GET",
+                        "/health/live",
+                        RouteAccess.OPEN,
+                        request -> stamped(request, ApiResponse.text(200, "live\n")))
                 .add(
                         "GET",
                         "/health/ready",
                         RouteAccess.OPEN,
-                        request -> isCurrent() && node.log().status().hasQuorum()
-                                ? check(hasVote(), "ready", "not ready: no vote yet; this node is still catching up")
-                                : check(false, "ready", "not ready: no quorum yet"))
+                        request -> stamped(
+                                request,
+                                isCurrent() && node.log().status().hasQuorum()
+                                        ? check(
+                                                hasVote(),
+                                                "ready",
+                                                "not ready: no vote yet; this node is still catching up")
+                                        : check(false, "ready", "not ready: no quorum yet")))
                 .add("GET", "/health/leader", RouteAccess.OPEN, request -> {
                     RaftStatus status = node.log().status();
                     return check(status.isLeader() && status.hasQuorum(), "leader", "not the leader");
@@ -46,6 +57,10 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
                         "GET",
                         "/metrics",
                         request -> ApiResponse.large("text/plain; version=0.0.4; charset=utf-8", metrics::scrape));
+    }
+
+    private ApiResponse stamped(ApiRequest request, ApiResponse response) {
+        return StampCookie.offer(request, response, clock.now());
     }
 
     /**

@@ -7,8 +7,11 @@ import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.NotCommitted;
+import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
+import io.heliograph.daemon.masters.Intent;
+import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;
@@ -16,7 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 
 /** {@code POST /v1/leader}: transfers leadership. */
-public record LeaderApi(ReplicatedLog log) {
+public record LeaderApi(ReplicatedLog log, WriteHandler writes) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
@@ -42,6 +45,10 @@ public record LeaderApi(ReplicatedLog log) {
             throw new HttpProblem(
                     ProblemKind.NOT_AVAILABLE,
                     "cannot transfer leadership to " + to + ": there is no leader with a quorum");
+        }
+        Optional<WriteOutcome> refusal = writes.claim(request, Intent.ofLeader(to));
+        if (refusal.isPresent()) {
+            return WriteHandler.problem(refusal.get());
         }
         boolean changes = !log.status().leader().equals(Optional.of(to));
         try {

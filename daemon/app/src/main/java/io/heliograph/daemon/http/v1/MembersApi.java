@@ -2,6 +2,7 @@ package io.heliograph.daemon.http.v1;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.KnownStore;
+import io.heliograph.daemon.admin.NameCheck;
 import io.heliograph.daemon.health.MemberStatus.Member;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
@@ -14,6 +15,7 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
+import io.heliograph.daemon.masters.Intent;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.net.HostPort;
@@ -65,8 +67,8 @@ public record MembersApi(LocalNode node, WriteService service, WriteHandler writ
 
     private ApiResponse replace(ApiRequest request) {
         ReplaceMember body = Json.body(request.body(), ReplaceMember.class);
-        MemberChange.Replace replace = new MemberChange.Replace(
-                checkId(request.path("id")), body.raft().toString(), checkHttp(body.http()));
+        MemberChange.Replace replace =
+                new MemberChange.Replace(checkId(request.path("id")), checkRaft(body.raft()), checkHttp(body.http()));
         return render(change(request, replace));
     }
 
@@ -102,8 +104,9 @@ public record MembersApi(LocalNode node, WriteService service, WriteHandler writ
                         .filter(known ->
                                 known.raft().equals(add.raft()) && known.http().equals(add.http()))
                         .isPresent();
-        return writes.commit(
-                request, () -> outcome(node.log().changeMembers(change, timeout).join(), !isRepeated));
+        return writes.commit(request, () -> service.claim(Intent.ofMember(change.id(), change))
+                .orElseGet(
+                        () -> outcome(node.log().changeMembers(change, timeout).join(), !isRepeated)));
     }
 
     private static WriteOutcome outcome(CommitOutcome outcome, boolean changed) {
@@ -129,7 +132,14 @@ public record MembersApi(LocalNode node, WriteService service, WriteHandler writ
      * @throws HttpProblem 400 if a value is invalid
      */
     public static MemberChange.Add checked(String id, String raft, String http) {
-        return new MemberChange.Add(checkId(id), Fields.address("raft", raft).toString(), checkHttp(http));
+        return new MemberChange.Add(checkId(id), checkRaft(Fields.address("raft", raft)), checkHttp(http));
+    }
+
+    private static String checkRaft(HostPort raft) {
+        NameCheck.problemOf(raft).ifPresent(problem -> {
+            throw HttpProblem.badRequest(problem).about("raft");
+        });
+        return raft.toString();
     }
 
     private static String checkId(String id) {

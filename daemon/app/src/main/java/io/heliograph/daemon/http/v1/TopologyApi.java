@@ -5,11 +5,9 @@ import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.admin.ClusterOptions;
-import io.heliograph.daemon.admin.ReportedPromotion;
 import io.heliograph.daemon.condition.Condition.Severity;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.control.Controller;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -33,15 +31,11 @@ import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.NotCommitted;
-import io.heliograph.daemon.http.write.WriteHandler;
-import io.heliograph.daemon.json.Range;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
-import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicaList;
 import io.heliograph.net.HostPort;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -55,19 +49,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The servers of monitored clusters: shows the nodes' probe results, discovers servers, and verifies promotions by
- * other tools.
- */
-public record TopologyApi(
-        LocalNode node,
-        LiveController controller,
-        HealthCollector collector,
-        WriteService service,
-        WriteHandler writes) {
-
-    /** A hook gets its response this long before its report expires, so that the condition still refers to it. */
-    private static final Duration HOOK_MARGIN = Duration.ofMillis(500);
+/** The servers of monitored clusters: shows the nodes' probe results, and discovers servers. */
+public record TopologyApi(LocalNode node, LiveController controller, HealthCollector collector) {
 
     @RequestSchema("discoverServers")
     record Discover(
@@ -81,10 +64,6 @@ public record TopologyApi(
     record Discovered(List<HostPort> notProbed, List<String> warnings, List<DiscoveredServer> servers) {}
 
     record DiscoveredServer(@JsonUnwrapped Finding finding, boolean applying, HostPort server) {}
-
-    /** @param register ignored, so that a hook can send the same body to publish a master */
-    @RequestSchema("reportPromotion")
-    record Promotion(HostPort master, boolean register, @Range(min = 1) @Nullable Long generation) {}
 
     @ResponseSchema("Topology")
     record Topology(
@@ -135,7 +114,6 @@ public record TopologyApi(
 
     public void addTo(Router router) {
         router.addAsync("GET", "/v1/clusters/{alias}/topology", this::show)
-                .addAsync("POST", "/v1/clusters/{alias}/promotion", this::reportPromotion)
                 .addSlow("POST", "/v1/discover", RouteAccess.ADMIN, this::discover);
     }
 
@@ -169,48 +147,11 @@ public record TopologyApi(
         return servers;
     }
 
-    private Monitoring monitored(String alias) {
+    /** @throws HttpProblem 404 if the cluster is unknown, or not monitored */
+    static Monitoring monitoring(LocalNode node, String alias) {
         return node.cluster(alias)
                 .monitoring()
                 .orElseThrow(() -> new HttpProblem(ProblemKind.UNKNOWN_CLUSTER, ClustersApi.notMonitored(alias)));
-    }
-
-    /** For hooks: responds when the nodes have published the named master, or with the reason why not. */
-    private CompletableFuture<ApiResponse> reportPromotion(ApiRequest request) {
-        Promotion body = Json.body(request.body(), Promotion.class);
-        HostPort master = body.master();
-        // a node that is cut off, or has just started, knows neither which clusters are monitored nor their masters
-        if (!node.tryCatchUp()) {
-            return CompletableFuture.completedFuture(notAvailable());
-        }
-        String alias = service.aliasOf(request.path("alias"), master);
-        Monitoring monitoring = monitored(alias);
-        ClustersApi.checkOwnership(request, service, alias, master);
-        ReportedPromotion reported =
-                new ReportedPromotion(controller, alias, master, Objects.requireNonNullElse(body.generation(), 0L));
-        if (!controller.kinds().contains(monitoring.kind())) {
-            throw new HttpProblem(
-                    ProblemKind.UNKNOWN_CLUSTER,
-                    "node " + node.id() + " has no login to monitor '" + alias
-                            + "': see topology in its configuration");
-        }
-        long end =
-                System.nanoTime() + Controller.HOOK_VALIDITY.minus(HOOK_MARGIN).toNanos();
-        controller.reportPromotion(alias, master);
-        return Polling.await(end, 50, () -> reported.isSettled(node.cluster(alias)))
-                .thenApplyAsync(published -> published
-                        // records the generation, and republishes changed IP addresses
-                        ? writes.write(
-                                        request,
-                                        () -> reported.confirm(
-                                                service, request.caller().nameInHistory()))
-                                .join()
-                        : node.log().status().hasQuorum()
-                                ? ProblemKind.NOT_PUBLISHED.response(controller
-                                        .status(alias)
-                                        .map(ClusterStatus::verdict)
-                                        .orElse("the cluster is no longer monitored"))
-                                : notAvailable());
     }
 
     static ApiResponse notAvailable() {
@@ -219,7 +160,7 @@ public record TopologyApi(
 
     private CompletableFuture<ApiResponse> show(ApiRequest request) {
         String alias = request.path("alias");
-        Monitoring monitoring = monitored(alias);
+        Monitoring monitoring = monitoring(node, alias);
         RegisteredCluster cluster = node.cluster(alias);
         // nodes exchange neither variables nor relay log file positions, so the details come from this node's probes
         ClusterView own = Divergence.withErrantTransactions(cluster, controller.view(cluster));

@@ -15,11 +15,13 @@ import io.heliograph.daemon.http.server.LazyList;
 import io.heliograph.daemon.http.server.ProblemKind;
 import io.heliograph.daemon.http.write.WaitOptions.Level;
 import io.heliograph.daemon.json.ResponseSchema;
+import io.heliograph.daemon.masters.Intent;
 import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteOutcome.Committed;
 import io.heliograph.daemon.masters.WriteOutcome.Refused;
 import io.heliograph.daemon.masters.WriteOutcome.Unavailable;
 import io.heliograph.daemon.masters.WriteOutcome.Unknown;
+import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.raft.CommitOutcome;
@@ -90,6 +92,7 @@ public final class WriteHandler {
     private final Semaphore permits = new Semaphore(MAX_WAITS);
     private final Set<DeliveryWait> waits = ConcurrentHashMap.newKeySet();
     private final LocalNode node;
+    private final WriteService service;
     private final Executor executor;
     private final GroupQuery<Delivered, Map<String, Boolean>> delivered;
     private volatile boolean ended;
@@ -97,7 +100,8 @@ public final class WriteHandler {
     /**
      * @param executor runs what follows a wait
      */
-    public WriteHandler(LocalNode node, Executor executor) {
+    public WriteHandler(LocalNode node, WriteService service, Executor executor) {
+        this.service = service;
         this.node = node;
         this.executor = executor;
         this.delivered = new GroupQuery<>(node.log(), DELIVERED_QUERY, this::delivered);
@@ -121,13 +125,25 @@ public final class WriteHandler {
     /**
      * Commits the write; blocks until its outcome is known. The audit log gets the outcome.
      *
-     * @param write calls the {@link io.heliograph.daemon.masters.WriteService}
+     * @param write calls the {@link WriteService}, on this thread
      */
     public WriteOutcome commit(ApiRequest request, Supplier<WriteOutcome> write) {
         request.body(); // rejects a body that is not text, before anything is written
-        WriteOutcome outcome = checkCaller(request).orElseGet(write);
+        WriteOutcome outcome =
+                service.onBehalfOf(request.origin(), () -> checkCaller(request).orElseGet(write));
         request.setOutcome(outcome);
         return outcome;
+    }
+
+    /**
+     * Orders a request whose effect is no command among the other writes. Blocks like {@link #commit}.
+     *
+     * @return empty if the request may proceed
+     */
+    public Optional<WriteOutcome> claim(ApiRequest request, Intent intent) {
+        return Optional.of(service.onBehalfOf(
+                        request.origin(), () -> service.claim(intent).orElse(Committed.UNCHANGED)))
+                .filter(outcome -> !(outcome instanceof Committed));
     }
 
     /**
@@ -295,7 +311,8 @@ public final class WriteHandler {
                     OLD_GENERATION,
                     TOKEN_REFUSED,
                     CONCURRENT_CHANGE,
-                    OUT_OF_SERVICE -> ProblemKind.CONFLICT;
+                    OUT_OF_SERVICE,
+                    SUPERSEDED -> ProblemKind.CONFLICT;
         };
     }
 }

@@ -49,7 +49,7 @@ class LimitedTokenTest {
             new Allowed("POST", "/v1/clusters/{alias}/failover", "{'candidate':'{server}'}", 409),
             new Allowed("POST", "/v1/clusters/{alias}/doctor", "", 200),
             new Allowed("POST", "/v1/clusters/{alias}/abort", "", 200),
-            new Allowed("POST", "/v1/clusters/{alias}/promotion", "{'master':'{server}'}", 404),
+            new Allowed("POST", "/v1/clusters/{alias}/promotion", "{'master':'{server}'}", 200),
             new Allowed("POST", "/v1/clusters/{alias}/submit", "", 200),
             new Allowed("PUT", "/v1/clusters/{alias}/master", "{'master':'{server}','force':true}", 200),
             new Allowed("POST", "/v1/clusters/{alias}/rename", "{'alias':'orders'}", 403),

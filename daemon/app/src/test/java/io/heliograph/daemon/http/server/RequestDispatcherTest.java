@@ -46,7 +46,8 @@ class RequestDispatcherTest {
                 new RequestAuthorizer(Authenticator.open(), Defaults.http("127.0.0.1:1", TestNode.REQUEST_TIMEOUT)),
                 new BodyReader(TIMEOUT),
                 new LargeResponseLimiter(TIMEOUT),
-                new SlowClientMonitor(connector.getScheduler(), TIMEOUT, 1, () -> false));
+                new SlowClientMonitor(connector.getScheduler(), TIMEOUT, 1, () -> false),
+                new ArrivalTimes(() -> 0, threads));
         server.setHandler(dispatcher);
         server.start();
         try (Socket socket = new Socket("127.0.0.1", connector.getLocalPort())) {

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Monitoring;
@@ -11,16 +12,24 @@ import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
+import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** The probe before {@code publish}. */
+/** The check of a reported master. */
+@Tag("ci")
 class PublishCheckTest {
 
     private FakeDatabase master;
@@ -128,6 +137,7 @@ class PublishCheckTest {
     void when_only_a_minority_monitors_the_server_then_its_failure_to_reach_it_does_not_count() throws IOException {
         monitor(Set.of("dc1"), replica.address());
         replica.close();
+        master.readOnly = true;
         assertThat(publish("orders", replica.address(), "").status()).isEqualTo(200);
     }
 
@@ -149,8 +159,109 @@ class PublishCheckTest {
                         .json()
                         .at("/warnings/0")
                         .asText())
-                .contains("without a probe");
+                .contains("published unchecked");
         assertThat(publish("orders", replica.address(), "").status()).isEqualTo(200);
+    }
+
+    private Reply report(String route, HostPort server) {
+        return route.equals("master")
+                ? publish("orders", server, "")
+                : trio.dc1.client.call("POST", "/v1/clusters/orders/promotion", "{\"master\":\"" + server + "\"}");
+    }
+
+    private void promoteReplica() {
+        replica.follow(null);
+        replica.readOnly = false;
+    }
+
+    /** Lets every node see the master with its transactions. */
+    private void monitorOnAllNodes() throws IOException {
+        master.write();
+        monitor(Set.of("dc1", "dc2", "dc3"), replica.address());
+        for (TestNode node : List.of(trio.dc1, trio.dc2, trio.dc3)) {
+            node.controller.probeNow("orders", master.address()).join();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"master", "promotion"})
+    void when_the_server_lacks_the_transactions_of_the_master_then_only_force_publishes_it(String route)
+            throws IOException {
+        promoteReplica();
+        monitorOnAllNodes();
+        master.down();
+
+        Reply reply = report(route, replica.address());
+        assertThat(reply.status()).isEqualTo(409);
+        assertThat(reply.type()).endsWith(route.equals("master") ? "conflict" : "not-published");
+        assertThat(reply.detail()).contains("it needs 0-1-1", "--force");
+        assertThat(published()).isEqualTo(master.address());
+        assertThat(publish("orders", replica.address(), ",\"force\":true").status())
+                .isEqualTo(200);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"master", "promotion"})
+    void when_the_promotion_finishes_after_the_report_then_the_server_is_published(String route) throws IOException {
+        monitorOnAllNodes();
+        master.readOnly = true;
+        AtomicInteger statements = new AtomicInteger();
+        replica.fault = sql -> {
+            statements.incrementAndGet();
+            return null;
+        };
+
+        CompletableFuture<Reply> reply = CompletableFuture.supplyAsync(() -> report(route, replica.address()));
+        await().atMost(Patience.seconds(10)).pollInterval(Duration.ofMillis(10)).until(() -> statements.get() > 20);
+        assertThat(reply).isNotDone();
+        promoteReplica();
+
+        assertThat(reply.join().status()).as(reply.join().body()).isEqualTo(200);
+        assertThat(reply.join().json().has("warnings")).isFalse();
+        assertThat(published()).isEqualTo(replica.address());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"master", "promotion"})
+    void when_the_server_rejects_the_login_then_it_is_published_unless_the_master_accepts_writes(String route)
+            throws IOException {
+        replica.loginError = "Access denied for user 'helio'";
+        monitorOnAllNodes();
+        promoteReplica();
+        assertThat(report(route, replica.address()).detail()).contains("cannot be probed", "accepts writes");
+
+        master.down();
+        assertThat(report(route, replica.address()).json().at("/warnings/0").asText())
+                .contains("cannot be probed", "published unchecked");
+        assertThat(published()).isEqualTo(replica.address());
+    }
+
+    @Test
+    void when_the_master_had_no_gtids_then_a_server_without_any_is_published_with_a_warning() throws IOException {
+        promoteReplica();
+        monitor(Set.of("dc1", "dc2", "dc3"), replica.address());
+        assertThat(report("promotion", replica.address()).detail()).contains("cannot be compared", "accepts writes");
+
+        master.down();
+        assertThat(report("promotion", replica.address())
+                        .json()
+                        .at("/warnings/0")
+                        .asText())
+                .contains("cannot be compared");
+        assertThat(published()).isEqualTo(replica.address());
+    }
+
+    @Test
+    void when_a_hook_reports_a_server_that_nobody_has_registered_then_it_is_published_with_a_warning()
+            throws IOException {
+        monitor(Set.of("dc1", "dc2", "dc3"), new HostPort("127.0.0.1", 1));
+        master.down();
+        assertThat(report("promotion", replica.address())
+                        .json()
+                        .at("/warnings/0")
+                        .asText())
+                .contains("is not a monitored server");
+        assertThat(published()).isEqualTo(replica.address());
     }
 
     @Test
@@ -201,7 +312,7 @@ class PublishCheckTest {
         };
 
         assertThat(publish("orders", new HostPort("127.0.0.1", 1), "").detail())
-                .contains("whose master " + replica.address() + " accepts writes");
+                .contains("the master " + replica.address() + " accepts writes");
     }
 
     @Test

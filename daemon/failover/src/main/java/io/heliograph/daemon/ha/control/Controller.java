@@ -49,9 +49,6 @@ import org.slf4j.event.Level;
  */
 public final class Controller {
 
-    /** How long a promotion that a hook reports stays valid. */
-    public static final Duration HOOK_VALIDITY = Duration.ofSeconds(4);
-
     /** The environment runs this many calls on admin connections at a time. Further ones wait for a thread. */
     public static final int ADMIN_THREADS = 128;
 
@@ -509,8 +506,12 @@ public final class Controller {
                 ask(alias, ClusterController::evidence).ifPresent(evidence -> deadMasters.put(alias, evidence));
             }
             return probes.report(own.aliases(), deadMasters);
-        } else if (query instanceof Query.Promotion promotion) {
-            return probes.reportPromotion(promotion.alias(), promotion.master(), true);
+        } else if (query instanceof Query.ProbeNow now) {
+            if (!clusters.containsKey(now.alias())) {
+                scanState();
+            }
+            catchUp(now.alias());
+            return probes.probeNow(now);
         } else if (query instanceof Query.Fence fence) {
             return fence(fence.alias(), fence.reparentId());
         } else if (query instanceof Query.Assess assess) {

@@ -154,7 +154,7 @@ final class Monitor {
         private Streak masterDead = new Streak();
         /** The start of the last {@link #masterDead}; outlasts the withdrawal of the master. */
         private @Nullable Moment lostAt;
-        /** Servers that hooks have reported as promoted. */
+        /** See {@link Report#named}. */
         private Set<HostPort> reported = Set.of();
 
         private boolean hadQuorum = true;
@@ -508,7 +508,7 @@ final class Monitor {
             changed.addAll(report.changed());
             report.named().forEach((alias, server) -> {
                 reported.computeIfAbsent(alias, unused -> new HashSet<>()).add(server);
-                probes.reportPromotion(alias, server, false);
+                probes.expedite(alias);
             });
         }
         changed.forEach(probes::expedite);

@@ -22,6 +22,7 @@ import io.heliograph.daemon.ha.topology.ServerNames;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -76,6 +77,12 @@ final class ProbeScheduler implements ClusterController.Probes {
     private static final Duration URGENT_CONNECTION_AGE = Duration.ofSeconds(2);
     /** An urgent probe renews its connection at most once in this many times the {@link #minInterval}. */
     private static final int INTERVALS_PER_LOGIN = 6;
+
+    /** For this long after a change, the node's reports mention it. */
+    private static final Duration NEWS_PERIOD = Duration.ofSeconds(4);
+
+    /** A {@link Query.ProbeNow} waits this long for the servers that it does not name. */
+    private static final Duration REQUEST_GRACE = Duration.ofMillis(100);
 
     /** For this long after a change, a new master is likely to appear. */
     private static final Duration PROMOTION_PERIOD = Duration.ofSeconds(10);
@@ -134,12 +141,8 @@ final class ProbeScheduler implements ClusterController.Probes {
      */
     private record Difference(boolean isDifferent, boolean isUrgent) {}
 
-    /**
-     * A promotion that a failover tool has reported.
-     *
-     * @param isOwn whether the tool has called this node, which tells the others
-     */
-    private record ReportedPromotion(Moment at, HostPort master, boolean isOwn) {}
+    /** A {@link Query.ProbeNow} that waits for its probes. */
+    private record Request(Query.ProbeNow query, Cluster cluster, Moment at) {}
 
     /** What this node knows of a cluster. */
     private final class Cluster {
@@ -162,7 +165,7 @@ final class ProbeScheduler implements ClusterController.Probes {
          * each other.
          */
         private Moment changedAt = publishedAt.plus(Duration.ofDays(-1));
-        /** The same, or later if other nodes or failover tools have reported a change. */
+        /** The same, or later if other nodes have reported a change. */
         private Moment expeditedAt = changedAt;
 
         /**
@@ -173,7 +176,7 @@ final class ProbeScheduler implements ClusterController.Probes {
 
         private long cachedVersion;
         private Moment prioritizedAt = changedAt;
-        private @Nullable ReportedPromotion promotion;
+
         private @Nullable Difference difference;
         private Moment comparedAt = publishedAt;
         /** Whether the next tick must consider its servers, even out of turn. */
@@ -232,11 +235,6 @@ final class ProbeScheduler implements ClusterController.Probes {
         boolean isStable() {
             return !hasJustChanged() && difference != null && !difference.isUrgent();
         }
-
-        @Nullable
-        ReportedPromotion validPromotion() {
-            return promotion != null && context.isWithin(Controller.HOOK_VALIDITY, promotion.at()) ? promotion : null;
-        }
     }
 
     private final Context context;
@@ -247,6 +245,7 @@ final class ProbeScheduler implements ClusterController.Probes {
     private final long replicaIntervalNanos;
     private final Map<String, Cluster> clusters = new LinkedHashMap<>();
     private final Map<HostPort, Target> targets = new HashMap<>();
+    private final List<Request> requests = new ArrayList<>();
     /** When each running probe was started. */
     private final Map<Target, Moment> inFlight = new LinkedHashMap<>();
 
@@ -353,6 +352,7 @@ final class ProbeScheduler implements ClusterController.Probes {
         }
         unstable = unstableNow;
         awaitingPromotion = awaitingNow;
+        requests.removeIf(this::advance);
     }
 
     /**
@@ -366,7 +366,7 @@ final class ProbeScheduler implements ClusterController.Probes {
 
     /** Whether so many clusters are unstable that this one is probed only in its turns, like a stable one. */
     private boolean isThrottled(Cluster cluster) {
-        return minInterval(cluster) >= turns * TICK.toNanos() && cluster.validPromotion() == null;
+        return minInterval(cluster) >= turns * TICK.toNanos();
     }
 
     @Override
@@ -437,7 +437,7 @@ final class ProbeScheduler implements ClusterController.Probes {
      */
     Duration resultInterval(String alias) {
         Cluster cluster = clusters.get(alias);
-        if (cluster == null || cluster.validPromotion() != null) {
+        if (cluster == null) {
             return Duration.ZERO;
         }
         long turn = turns * TICK.toNanos();
@@ -540,9 +540,7 @@ final class ProbeScheduler implements ClusterController.Probes {
             interval =
                     cluster.hasJustChanged() ? Math.min(normal, Math.max(URGENT_INTERVAL.toNanos(), urgency)) : normal;
             isUrgent = interval < normal;
-            if (cluster.validPromotion() == null) {
-                interval = Math.max(interval, Math.min(stableInterval, minInterval(cluster)));
-            }
+            interval = Math.max(interval, Math.min(stableInterval, minInterval(cluster)));
         }
         interval = cluster.isPrioritized() ? Math.min(interval, DECISION_INTERVAL.toNanos()) : interval;
         Moment before = target.probedAt;
@@ -564,9 +562,7 @@ final class ProbeScheduler implements ClusterController.Probes {
     }
 
     private Priority priority(Cluster cluster, Target target, boolean mayBeWritable) {
-        if (cluster.validPromotion() != null) {
-            return Priority.RUNNING;
-        } else if (cluster.isPrioritized() || target.hasBlockedCommits()) {
+        if (cluster.isPrioritized() || target.hasBlockedCommits()) {
             return Priority.DUE;
         }
         if (context.waitingFailovers() > 0 && canWaitForFailovers(cluster, target)) {
@@ -658,6 +654,7 @@ final class ProbeScheduler implements ClusterController.Probes {
                 listener.onProbe(alias, target.address, sample);
             });
         }
+        requests.removeIf(request -> target.clusters.contains(request.cluster()) && advance(request));
     }
 
     /** Corrects what a server cannot know by itself: the lag of a stalled receiver, and why its commits wait. */
@@ -810,43 +807,56 @@ final class ProbeScheduler implements ClusterController.Probes {
         }
     }
 
-    /**
-     * As {@link #expedite}, because a hook has reported a promotion. The report expires after
-     * {@link Controller#HOOK_VALIDITY}.
-     *
-     * @param isOwn whether the hook has called this node
-     * @return false if this node does not probe the cluster
-     */
-    boolean reportPromotion(String alias, HostPort master, boolean isOwn) {
-        Cluster cluster = clusters.get(alias);
-        if (cluster == null) {
+    /** See {@link Query.ProbeNow}. */
+    boolean probeNow(Query.ProbeNow query) {
+        Cluster cluster = clusters.get(query.alias());
+        if (cluster == null || !cluster.registered.servers().contains(query.server())) {
             return false;
         }
-        expedite(alias);
-        ReportedPromotion known = cluster.validPromotion();
-        if (known == null || isOwn || !known.isOwn()) {
-            cluster.promotion = new ReportedPromotion(context.moment(), master, isOwn);
+        Request request = new Request(query, cluster, context.moment());
+        if (!advance(request)) {
+            requests.add(request);
         }
         return true;
+    }
+
+    /** Starts the probes that a request lacks, or else answers it and returns true. */
+    private boolean advance(Request request) {
+        boolean isComplete = true;
+        for (Target target : request.cluster().servers) {
+            if (target.last != null && !request.at().isAfter(target.last.at())) {
+                continue;
+            }
+            boolean isNamed = target.address.equals(request.query().server());
+            boolean isInFlight = inFlight.containsKey(target);
+            if (!isInFlight) {
+                Duration age = isNamed ? URGENT_CONNECTION_AGE : CONNECTION_AGE;
+                context.work().submit(target, Priority.RUNNING, "", () -> start(request.cluster(), target, age));
+            }
+            // a server that is still silent would delay each request by the timeout of a probe
+            boolean isSilent = isInFlight && target.isSlow && target.isUnreachable();
+            isComplete &= isSilent || (!isNamed && !context.isWithin(REQUEST_GRACE, request.at()));
+        }
+        if (isComplete) {
+            request.query().whenProbed().accept(report(request.query().alias()));
+        }
+        return isComplete;
     }
 
     /** This node's report, with the probe results of the requested clusters. */
     Report report(Set<String> requested, Map<String, MasterEvidence> deadMasters) {
         Set<String> differences = new HashSet<>();
         Set<String> changed = new HashSet<>();
-        Map<String, HostPort> named = new HashMap<>();
+
         Map<String, Map<HostPort, ProbeResult>> results = new HashMap<>();
         clusters.forEach((alias, cluster) -> {
-            if (cluster.isUnpublished() && context.isWithin(Controller.HOOK_VALIDITY, cluster.changedAt)) {
+            if (cluster.isUnpublished() && context.isWithin(NEWS_PERIOD, cluster.changedAt)) {
                 changed.add(alias);
             }
             if (isDifferent(alias, cluster)) {
                 differences.add(alias);
             }
-            ReportedPromotion promotion = cluster.validPromotion();
-            if (promotion != null && promotion.isOwn()) {
-                context.runFor(alias, () -> named.put(alias, canonical(alias, promotion.master())));
-            }
+
             if (requested.contains(alias)) {
                 context.runFor(alias, () -> results.put(alias, report(alias)));
             }
@@ -855,7 +865,7 @@ final class ProbeScheduler implements ClusterController.Probes {
                 context.kinds(),
                 differences,
                 changed,
-                named,
+                Map.of(),
                 results,
                 deadMasters,
                 settings.hooks(),
@@ -865,7 +875,7 @@ final class ProbeScheduler implements ClusterController.Probes {
     }
 
     private boolean isDifferent(String alias, Cluster cluster) {
-        if (cluster.isUnpublished() && context.isWithin(Controller.HOOK_VALIDITY, cluster.expeditedAt)) {
+        if (cluster.isUnpublished() && context.isWithin(NEWS_PERIOD, cluster.expeditedAt)) {
             return true; // a needless round does no harm
         }
 

@@ -13,6 +13,7 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * A question to the controller.
@@ -35,8 +36,15 @@ public sealed interface Query<R> {
         }
     }
 
-    /** A hook has reported that another tool promoted this server. */
-    record Promotion(String alias, HostPort master) implements Query<Boolean> {}
+    /**
+     * Probes the servers of a cluster at once, to check a reported master. False if this node does not probe that
+     * server.
+     *
+     * @param server the one whose probe is awaited; the others get little time
+     * @param whenProbed gets the {@link Probes} in a later step, and must not block. Not called if the reply is false
+     */
+    record ProbeNow(String alias, HostPort server, Consumer<Map<HostPort, ProbeResult>> whenProbed)
+            implements Query<Boolean> {}
 
     /**
      * Makes the old master of a failover read-only, if this node reaches it. Returns what is pending; empty if nothing

@@ -119,6 +119,24 @@ public final class PromotionDetector {
     }
 
     /**
+     * Why a report that a server has been promoted is not accepted.
+     *
+     * @param clause continues a sentence whose subject is that server
+     * @param isEvidence false if there is nothing to compare
+     */
+    record Objection(String clause, boolean isEvidence) {}
+
+    /** Compares a server with the published master. Empty if it may replace that master. */
+    static Optional<Objection> objection(KnownServers servers, HostPort server) {
+        PromotionDetector detector = new PromotionDetector(servers);
+        return Optional.ofNullable(detector.rejection(server))
+                .map(rejection -> rejection.condition() == Condition.DATA_CHANGED
+                                && detector.required(server).stream().allMatch(GtidSet::isEmpty)
+                        ? new Objection("cannot be compared with the master, whose GTIDs are unknown", false)
+                        : new Objection(rejection.detail(), true));
+    }
+
+    /**
      * Finds a previously published address that leads to the current master again, as a virtual IP does some seconds
      * after a promotion. It is published again because applications may be unable to reach the server's own address.
      *
@@ -427,11 +445,14 @@ public final class PromotionDetector {
         List<GtidSet> required = required(server);
         // a restored PostgreSQL backup reuses WAL positions
         boolean isAmbiguous = hasRival || (isPostgres && !isPromoted);
-        if (isAmbiguous || required.stream().noneMatch(each -> hasReplicated(probe, each))) {
+        boolean hasAll = required.stream().anyMatch(each -> hasReplicated(probe, each));
+        if (isAmbiguous || !hasAll) {
             return reject(
                     server,
                     Condition.DATA_CHANGED,
-                    ServerClauses.hasTooLittle(probe.server().position(), required.get(0)));
+                    hasAll && hasRival
+                            ? ServerClauses.HAS_RIVAL
+                            : ServerClauses.hasTooLittle(probe.server().position(), required.get(0)));
         }
         return probe.history().changedMillis() > master.history().changedMillis()
                 ? reject(server, Condition.NONE, ServerClauses.promotedEarlier(published))

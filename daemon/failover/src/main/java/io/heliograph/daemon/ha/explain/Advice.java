@@ -279,6 +279,14 @@ public final class Advice {
                         UNKNOWN_LOSS);
     }
 
+    /** For a server that the check of {@code publish} may reject. */
+    public static Remedy forcePublish(String alias, HostPort server) {
+        return Remedy.ofLastResort(
+                "Make sure that no other server is writable, and publish " + server + ".",
+                Commands.publish(alias, server) + " --force",
+                UNKNOWN_LOSS);
+    }
+
     public static Remedy findNewestServer(String alias) {
         return Remedy.of(
                 "Start the servers that are down, read-only. Compare their GTID positions to find the newest writes.",

@@ -42,6 +42,7 @@ public final class ServerClauses {
     public static final String PUBLISHED_BUT_UNREACHABLE = "is published, but unreachable";
     public static final String READ_ONLY = "is read-only";
     public static final String UNMONITORED = "is not monitored";
+    public static final String HAS_RIVAL = "was not seen to be promoted, and another server accepts writes";
     public static final String SUPERSEDED = "was superseded by a later promotion";
     public static final String NOT_PROBED_RECENTLY = "has not been probed recently";
     public static final String DRAINING =

@@ -12,7 +12,8 @@ import java.util.Set;
  * @param kinds types of database that it has a login for
  * @param differences clusters that it does not see as published
  * @param changed clusters in which a probe result has just changed
- * @param named promotions that hooks have reported to it, by alias
+ * @param named promotions that hooks have reported to it, by alias. Only a node of format level 1 has any: it leaves
+ *     them to the leader, which may be newer during a rolling upgrade
  * @param clusters probe results by alias, for the requested clusters
  * @param deadMasters evidence by alias, for the requested clusters whose master it cannot reach
  * @param hooks those that are configured on it

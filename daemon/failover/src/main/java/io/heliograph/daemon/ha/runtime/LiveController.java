@@ -270,12 +270,12 @@ public final class LiveController implements AutoCloseable {
         return loop.ask(new Query.Names(cluster, statuses));
     }
 
-    /**
-     * A hook has reported that another tool promoted this server. The report expires after
-     * {@link Controller#HOOK_VALIDITY}.
-     */
-    public void reportPromotion(String alias, HostPort master) {
-        loop.ask(new Query.Promotion(alias, master));
+    /** See {@link Query.ProbeNow}. Completes on the controller's thread; empty if this node does not probe the server. */
+    public CompletableFuture<Map<HostPort, ProbeResult>> probeNow(String alias, HostPort server) {
+        CompletableFuture<Map<HostPort, ProbeResult>> probed = new CompletableFuture<>();
+        return loop.ask(new Query.ProbeNow(alias, server, probed::complete))
+                ? probed
+                : CompletableFuture.completedFuture(Map.of());
     }
 
     /** The reports of all members that respond within a second, for display. Never fails. */

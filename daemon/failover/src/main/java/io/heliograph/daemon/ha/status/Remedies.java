@@ -172,7 +172,7 @@ record Remedies(RegisteredCluster cluster, ClusterView view, long millis) {
                         .or(
                                 server.equals(master()) || stateOf(server).isIncomplete()
                                         ? Advice.acceptData(alias(), server)
-                                        : Advice.publish(cluster, server, false)));
+                                        : Advice.forcePublish(alias(), server)));
     }
 
     private ActiveCondition ofUnconfirmedMaster(ActiveCondition found, HostPort server) {

@@ -334,7 +334,7 @@ public final class Replicas {
                             Blocker.Kind.SPLIT_BRAIN,
                             server,
                             ConditionText.rival(server),
-                            isComplete ? Advice.publish(cluster, server, false) : otherwise);
+                            isComplete ? Advice.forcePublish(cluster.alias(), server) : otherwise);
                 });
     }
 

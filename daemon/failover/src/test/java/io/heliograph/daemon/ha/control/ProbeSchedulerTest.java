@@ -328,7 +328,8 @@ class ProbeSchedulerTest {
     @Test
     void when_a_hook_or_a_server_reports_a_server_outside_the_allowlist_then_it_is_never_probed() {
         answer("db3", true, "3", "third");
-        node.ask(new Query.Promotion("orders", new HostPort("db3", 3306)));
+        assertThat(node.ask(new Query.ProbeNow("orders", new HostPort("db3", 3306), probes -> {})))
+                .isFalse();
         Source source = Source.of("9", "db9", 3306, true);
         for (String host : List.of("db1", "db2")) {
             ServerStatus before = answers.get(host).join();
@@ -337,7 +338,6 @@ class ProbeSchedulerTest {
         runFor(100);
         assertThat(probeCounts).containsOnlyKeys("db1", "db2");
         assertThat(result(DB2).source()).isEqualTo(new HostPort("db9", 3306));
-        assertThat(report().named()).isEmpty();
     }
 
     private void answerPostgres(HostPort server, boolean isWritable, int timeline, Source... sources) {

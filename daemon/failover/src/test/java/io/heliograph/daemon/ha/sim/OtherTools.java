@@ -1,6 +1,5 @@
 package io.heliograph.daemon.ha.sim;
 
-import io.heliograph.daemon.ha.control.Query;
 import io.heliograph.daemon.ha.sim.SimServer.Backup;
 import io.heliograph.daemon.ha.sim.SimServer.Transaction;
 import java.util.HashSet;
@@ -109,10 +108,9 @@ final class OtherTools {
     void report(SimServer server) {
         sim.trace("a hook reports " + server);
         promotions.onReported(server);
-        sim.nodes.stream()
-                .filter(SimNode::isRunning)
-                .findFirst()
-                .ifPresent(node -> node.ask(new Query.Promotion(Simulation.ALIAS, server.address())));
+        sim.nodes.stream().filter(SimNode::isRunning).findFirst().ifPresent(node -> new SimReport(
+                        sim, node, server.address())
+                .round());
     }
 
     /** The operator accepts the data of the published master. */

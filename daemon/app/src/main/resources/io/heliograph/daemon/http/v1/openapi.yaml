@@ -8,7 +8,8 @@ info:
     Every node accepts every request, and forwards
     writes to the leader. *Committed* means that a majority of the nodes has fsynced a write; *delivered* means that it is in
     a store. Errors are problem details (RFC 9457). If the node requires authentication, send a token as
-    `Authorization: Bearer NAME.SECRET`; x-role is the role that an operation needs.
+    `Authorization: Bearer NAME.SECRET`; x-role is the role that an operation needs. A write gets 409 if it would undo one that was
+    requested later. It counts as requested when it has reached the node's machine, or at the time in its cookie `heliograph-stamp`.
 security: [{ token: [] }, { basic: [] }, {}]
 paths:
   /v1/node:
@@ -222,9 +223,10 @@ paths:
       operationId: publish
       summary: Publish the master of a cluster; changes no database
       description: >-
-        The nodes first probe a monitored server: 409 if it is read-only, or if a majority of them cannot reach it. Any other server is
-        published without a probe, but gets 409 while the monitored master accepts writes (any monitored server, if the master is
-        not monitored). A monitored server is published under its listed name. `force` skips all this.
+        The nodes first probe a monitored server: 409 if it is read-only, if a majority of them cannot reach it, or if it lacks the
+        master's transactions. They keep probing for 3.5 s before they refuse. A server that they cannot judge is published with a
+        warning, but gets 409 while the monitored master accepts writes (any monitored server, if the master is not monitored). A
+        monitored server is published under its listed name. `force` skips all this.
       x-role: write
       parameters: [{ $ref: "#/components/parameters/wait" }, { $ref: "#/components/parameters/timeout" }]
       requestBody:
@@ -239,7 +241,7 @@ paths:
                 expected: { description: 409 if another server is the master., $ref: "#/components/schemas/HostPort" }
                 generation: { description: "Number of the promotion, counted by the failover tool. 409 if the cluster has a master of a higher generation, or another master of the same one.", type: integer, minimum: 1 }
                 reason: &reason { type: string, maxLength: 1000 }
-                force: { description: Skip the probe., type: boolean, default: false }
+                force: { description: Skip the check., type: boolean, default: false }
               required: [master]
               additionalProperties: false
       responses: *write
@@ -464,8 +466,7 @@ paths:
       operationId: reportPromotion
       summary: Report a promotion by another tool; the nodes verify it, then publish the master
       description: >-
-        For hooks. Responds when the master is published, or with 409 (not-published) and the reason. 404 if the cluster is not
-        monitored; the hook should then publish the master itself.
+        As publish, with the problem type not-published if the server fails the check. 404 if the cluster is not monitored.
       x-role: write
       requestBody:
         required: true
@@ -908,6 +909,7 @@ paths:
     get: &health
       operationId: checkLive
       summary: 200 or 503, for load balancers and supervisors
+      description: With `?stamp`, live and ready set the cookie `heliograph-stamp`. Send it with the next write and all its retries.
       x-role: none
       security: []
       responses:

@@ -32,6 +32,24 @@ public final class Documentation {
         }
     }
 
+    /**
+     * The code block of a page whose opening fence has {@code title="NAME"}.
+     *
+     * @throws IllegalArgumentException unless the page has exactly one such block
+     */
+    public static String block(String path, String name) {
+        List<String> found = Pattern.compile(
+                        "^```\\w+ title=\"" + Pattern.quote(name) + "\"\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL)
+                .matcher(read(path))
+                .results()
+                .map(block -> block.group(1))
+                .toList();
+        if (found.size() != 1) {
+            throw new IllegalArgumentException(path + " has " + found.size() + " code blocks named " + name);
+        }
+        return found.get(0);
+    }
+
     /** The code blocks of a page in one language. */
     public static List<String> blocks(String path, String language) {
         return Pattern.compile("^```" + language + "\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL)

@@ -14,14 +14,21 @@ import io.heliograph.testing.Patience;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -29,7 +36,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The scripts in {@code deploy/hooks}, as failover tools run them. */
+/**
+ * The scripts in {@code deploy/hooks}, as failover tools run them. Each cluster has its own addresses, because
+ * publishing another cluster's master causes a warning.
+ */
 class HooksIT {
 
     private static final Path HOOKS = Documentation.file("deploy/hooks");
@@ -88,6 +98,41 @@ class HooksIT {
         return run(Map.of(), command);
     }
 
+    private static Future<CliResult> launch(Map<String, String> environment, String... command) {
+        FutureTask<CliResult> task = new FutureTask<>(() -> run(environment, command));
+        new Thread(task, "hook").start();
+        return task;
+    }
+
+    /** The environment of a hook that has these endpoints. */
+    private static Map<String, String> through(List<URI> endpoints) throws IOException {
+        Path files = Files.createTempDirectory(directory, "cli");
+        for (String file : List.of("write.token", "ca.pem")) {
+            Files.copy(directory.resolve(file), files.resolve(file));
+        }
+        Files.writeString(files.resolve("cli.yaml"), "endpoints: " + endpoints + "\n");
+        return new HashMap<>(Map.of("HELIOGRAPH_CLI", files.toString()));
+    }
+
+    private static HoldingRelay relay() throws IOException {
+        return new HoldingRelay(group.awaitLeader().httpUri(), credentials.trust());
+    }
+
+    private static CliResult callback(FakePatroni patroni, String scope) throws Exception {
+        return run(
+                Map.of("PATRONI_API", patroni.url()),
+                "heliograph-patroni",
+                patroni.address(),
+                "on_role_change",
+                "primary",
+                scope);
+    }
+
+    /** PostgreSQL's system identifier for an initdb in that second. */
+    private static long identifier(int second, int process) {
+        return (1_700_000_000L + second) << 32 | process;
+    }
+
     private static void assertMaster(String alias, String master) {
         group.awaitSameState();
         for (JsonNode cluster : group.awaitLeader().get("/v1/clusters").body()) {
@@ -106,16 +151,16 @@ class HooksIT {
 
     @Test
     void when_a_master_is_published_then_new_and_known_clusters_change_unless_the_call_is_stale() throws Exception {
-        assertDone(publish("a:b@c~1,d", "127.0.0.1:3306"));
-        assertMaster("a:b@c~1,d", "127.0.0.1:3306");
+        assertDone(publish("a:b@c~1,d", "127.0.1.9:3306"));
+        assertMaster("a:b@c~1,d", "127.0.1.9:3306");
 
-        assertDone(publish("orders", "127.0.0.1:3306", "7"));
-        assertDone(publish("orders", "127.0.0.2:3306", "8"));
-        assertDone(publish("orders", "127.0.0.2:3306", "8"));
-        CliResult stale = publish("orders", "127.0.0.1:3306", "7");
+        assertDone(publish("orders", "127.0.1.1:3306", "7"));
+        assertDone(publish("orders", "127.0.1.2:3306", "8"));
+        assertDone(publish("orders", "127.0.1.2:3306", "8"));
+        CliResult stale = publish("orders", "127.0.1.1:3306", "7");
         assertThat(stale.exitCode()).isEqualTo(1);
         assertThat(stale.stderr()).contains("rejected: ").contains("generation 8");
-        assertMaster("orders", "127.0.0.2:3306");
+        assertMaster("orders", "127.0.1.2:3306");
     }
 
     @Test
@@ -140,17 +185,126 @@ class HooksIT {
         List<HeliographNode> nodes = List.copyOf(group.nodes());
         nodes.get(0).kill9();
         try {
-            CliResult result = publish("billing", "127.0.0.1:3306");
+            CliResult result = publish("billing", "127.0.2.1:3306");
             assertThat(result.exitCode()).isZero();
-            assertMaster("billing", "127.0.0.1:3306");
+            assertMaster("billing", "127.0.2.1:3306");
         } finally {
             group.startAll();
         }
         Path elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
         Files.writeString(elsewhere.resolve("cli.yaml"), "endpoints: [http://127.0.0.1:1]\n");
         Map<String, String> down = Map.of("HELIOGRAPH_CLI", elsewhere.toString(), "HELIOGRAPH_SECONDS", "0");
-        assertThat(run(down, "heliograph-publish", "billing", "127.0.0.2:3306").exitCode())
+        assertThat(run(down, "heliograph-publish", "billing", "127.0.2.2:3306").exitCode())
                 .isEqualTo(3);
+    }
+
+    /** The frozen node is listed eight times, which makes a long wait for it stand out even on a busy machine. */
+    @Test
+    void when_the_first_endpoint_is_frozen_then_the_hook_does_not_wait_for_it() throws Exception {
+        HeliographNode leader = group.awaitLeader();
+        HeliographNode frozen = group.others(leader).get(0);
+        List<URI> endpoints = new ArrayList<>(Collections.nCopies(8, frozen.httpUri()));
+        endpoints.add(leader.httpUri());
+        assertDone(publish("frozen", "127.0.3.1:3306"));
+        frozen.pause();
+        try {
+            long start = System.nanoTime();
+            assertDone(run(through(endpoints), "heliograph-publish", "frozen", "127.0.3.2:3306"));
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Patience.seconds(12));
+        } finally {
+            frozen.resume();
+        }
+        assertMaster("frozen", "127.0.3.2:3306");
+    }
+
+    @Test
+    void when_a_node_hangs_after_its_health_check_then_the_next_one_gets_the_call() throws Exception {
+        try (HoldingRelay hanging = relay()) {
+            Map<String, String> environment =
+                    through(List.of(hanging.uri(), group.awaitLeader().httpUri()));
+            assertDone(run(environment, "heliograph-publish", "hanging", "127.0.4.1:3306"));
+            assertMaster("hanging", "127.0.4.1:3306");
+        }
+    }
+
+    @Test
+    void when_every_node_hangs_then_the_hook_ends_at_its_time_limit() throws Exception {
+        try (HoldingRelay hanging = relay()) {
+            Map<String, String> environment = through(Collections.nCopies(3, hanging.uri()));
+            environment.put("HELIOGRAPH_SECONDS", "5");
+            long start = System.nanoTime();
+            CliResult result = run(environment, "heliograph-publish", "limited", "127.0.5.1:3306");
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Patience.seconds(15));
+            assertThat(result.exitCode()).isEqualTo(4);
+        }
+    }
+
+    @Test
+    void when_a_call_is_delayed_past_a_later_one_then_neither_it_nor_its_retry_replaces_the_master() throws Exception {
+        assertDone(publish("delayed", "127.0.6.1:3306"));
+        try (HoldingRelay relay = relay()) {
+            Future<CliResult> earlier =
+                    launch(through(List.of(relay.uri())), "heliograph-publish", "delayed", "127.0.6.2:3306");
+            relay.awaitHeldRequest();
+            assertDone(publish("delayed", "127.0.6.3:3306"));
+
+            relay.release();
+
+            assertThat(earlier.get().exitCode()).as(earlier.get().stderr()).isEqualTo(1);
+            assertMaster("delayed", "127.0.6.3:3306");
+        }
+    }
+
+    @Test
+    void when_a_delayed_call_arrives_during_a_later_one_then_the_later_one_succeeds() throws Exception {
+        assertDone(publish("overtaken", "127.0.7.1:3306"));
+        try (HoldingRelay first = relay();
+                HoldingRelay second = relay()) {
+            Future<CliResult> earlier =
+                    launch(through(List.of(first.uri())), "heliograph-publish", "overtaken", "127.0.7.2:3306");
+            first.awaitHeldRequest();
+            Future<CliResult> later =
+                    launch(through(List.of(second.uri())), "heliograph-publish", "overtaken", "127.0.7.3:3306");
+            second.awaitHeldRequest();
+
+            first.release();
+            assertDone(earlier.get());
+            second.release();
+
+            assertDone(later.get());
+            assertMaster("overtaken", "127.0.7.3:3306");
+        }
+    }
+
+    /** Scripts stand in for psql and logger. Like orchestrator, the test waits until the hook's output is closed. */
+    @ParameterizedTest
+    @CsvSource({
+        "repmgr, 127.0.8.2:5432, heliograph-repmgr repmgr %s standby_promote 1",
+        "orchestrator, 127.0.8.3:5432, ORC_FAILURE_CLUSTER_ALIAS=orchestrator heliograph-publish orchestrator %s"
+    })
+    void when_there_is_no_quorum_then_the_failover_tool_continues_and_the_master_is_published_later(
+            String alias, String master, String call, @TempDir Path programs) throws Exception {
+        Path syslog = Files.createFile(programs.resolve("syslog"));
+        for (Map.Entry<String, String> program :
+                Map.of("psql", "echo 7", "logger", "cat >>" + syslog).entrySet()) {
+            Path script = Files.writeString(programs.resolve(program.getKey()), "#!/bin/sh\n" + program.getValue());
+            assertThat(script.toFile().setExecutable(true)).isTrue();
+        }
+        Map<String, String> environment =
+                Map.of("PATH", programs + ":" + HOOKS + ":/usr/bin:/bin", "HELIOGRAPH_SECONDS", "60");
+        List<HeliographNode> majority = List.copyOf(group.nodes()).subList(0, 2);
+        majority.forEach(HeliographNode::pause);
+        try {
+            assertThat(run(environment, "/bin/sh", "-c", call.formatted(master) + " 2>&1")
+                            .stdout())
+                    .contains("keeps trying");
+        } finally {
+            majority.forEach(HeliographNode::resume);
+        }
+        Awaitility.await("the outcome in syslog")
+                .atMost(Patience.seconds(60))
+                .untilAsserted(() -> assertThat(syslog).content().contains("published " + master));
+        assertMaster(alias, master);
     }
 
     @Test
@@ -226,6 +380,73 @@ class HooksIT {
     }
 
     @Test
+    void when_tags_have_the_names_of_patronis_fields_then_the_hook_ignores_them() throws Exception {
+        try (FakePatroni patroni = new FakePatroni("127.0.9.5", 0, identifier(0, 1), 3)) {
+            assertDone(callback(patroni, "tagged"));
+        }
+        assertThat(publish("tagged", "127.0.9.6:5432", "1").stderr()).contains("generation 1700000000000003;");
+    }
+
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "a new cluster while the first is down, 11-main, 127.1.1, 60, 1, false",
+        "a failover of a cluster that was created in the same second, 12-main, 127.1.2, 0, 2, true"
+    })
+    void when_a_second_cluster_has_debians_scope_then_the_first_keeps_the_alias(
+            String name, String scope, String subnet, int createdLater, int timeline, boolean isFirstUp)
+            throws Exception {
+        try (FakePatroni first = new FakePatroni(subnet + ".5", 0, identifier(0, 1), 1);
+                FakePatroni second = new FakePatroni(
+                        subnet + ".6",
+                        isFirstUp ? first.port() : 0,
+                        identifier(createdLater, 2),
+                        timeline,
+                        subnet + ".6")) {
+            assertDone(callback(first, scope));
+
+            CliResult result = callback(second, scope);
+
+            assertThat(result.exitCode()).isEqualTo(1);
+            assertThat(result.stderr()).contains("belongs to another cluster", second.address() + " ALIAS");
+            assertMaster(scope, first.address());
+        }
+    }
+
+    @Test
+    void when_two_clusters_with_debians_scope_start_at_once_then_only_one_is_published() throws Exception {
+        try (FakePatroni first = new FakePatroni("127.0.11.5", 0, identifier(0, 1), 1);
+                FakePatroni second = new FakePatroni("127.0.11.6", 0, identifier(60, 2), 1);
+                HoldingRelay relay = relay()) {
+            Map<String, String> environment = through(List.of(relay.uri()));
+            environment.put("PATRONI_API", second.url());
+            Future<CliResult> loser =
+                    launch(environment, "heliograph-patroni", second.address(), "on_start", "primary", "14-main");
+            relay.awaitHeldRequest();
+            assertDone(callback(first, "14-main"));
+
+            relay.release();
+
+            assertThat(loser.get().stderr()).contains("belongs to another cluster");
+            assertMaster("14-main", first.address());
+        }
+    }
+
+    @Test
+    void when_a_lone_cluster_has_debians_scope_then_it_keeps_the_alias_through_failovers_and_upgrades()
+            throws Exception {
+        try (FakePatroni created = new FakePatroni("127.0.12.5", 0, identifier(0, 1), 1);
+                FakePatroni withoutOldPrimary = new FakePatroni("127.0.12.6", 0, identifier(0, 1), 2, "127.0.12.6");
+                FakePatroni upgraded = new FakePatroni("127.0.12.6", 0, identifier(60, 1), 1, "127.0.12.6");
+                FakePatroni upgradedOnOtherMember =
+                        new FakePatroni("127.0.12.7", 0, identifier(120, 1), 1, "127.0.12.7", "127.0.12.6")) {
+            for (FakePatroni primary : List.of(created, withoutOldPrimary, upgraded, upgradedOnOtherMember)) {
+                assertDone(callback(primary, "15-main"));
+                assertMaster("15-main", primary.address());
+            }
+        }
+    }
+
+    @Test
     void when_repmgr_reports_a_failed_promotion_or_another_event_then_nothing_is_published() throws Exception {
         assertDone(run(Map.of(), "heliograph-repmgr", "rep", "127.0.0.1:1", "standby_promote", "0"));
         assertDone(run(Map.of(), "heliograph-repmgr", "rep", "127.0.0.1:1", "standby_register", "1"));
@@ -255,7 +476,11 @@ class HooksIT {
     void when_a_call_fails_then_the_exit_code_says_whether_it_may_have_been_applied(
             int status, String type, int exitCode, @TempDir Path files) throws Exception {
         HttpServer node = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        node.createContext("/", exchange -> {
+        node.createContext("/health", exchange -> {
+            exchange.sendResponseHeaders(200, -1);
+            exchange.close();
+        });
+        node.createContext("/v1", exchange -> {
             exchange.getRequestBody().readAllBytes();
             if (status > 0) {
                 exchange.sendResponseHeaders(status, 0);

@@ -134,9 +134,7 @@ class RecordedLogsTest {
             machine.apply(Long.parseLong(digest.split(":")[0]), bytes);
             assertThat(machine.digest()).as("the digest after %s", command).isEqualTo(digest);
             covered.add(command.type());
-            if (command instanceof Command.Attributed attributed) {
-                covered.add(attributed.command().type());
-            }
+            covered.add(command.unwrapped().type());
         } else {
             machine.restore(bytes);
             assertThat(machine.digest())

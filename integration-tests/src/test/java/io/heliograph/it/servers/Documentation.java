@@ -39,7 +39,8 @@ public final class Documentation {
      */
     public static String block(String path, String name) {
         List<String> found = Pattern.compile(
-                        "^```\\w+ title=\"" + Pattern.quote(name) + "\"\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL)
+                        "^```\\w+ title=\"" + Pattern.quote(name) + "\"\\n(.*?)^```$",
+                        Pattern.MULTILINE | Pattern.DOTALL)
                 .matcher(read(path))
                 .results()
                 .map(block -> block.group(1))

@@ -58,7 +58,8 @@ final class Links {
             cut.put(part, new HashSet<>());
         }
         String consulPorts = centres.stream()
-                .map(centre -> Integer.toString(URI.create(centre.consul().url()).getPort()))
+                .map(centre ->
+                        Integer.toString(URI.create(centre.consul().url()).getPort()))
                 .collect(Collectors.joining(", "));
         Commands.run(List.of("nft", RULES.formatted(DataCentre.DATABASE_PORT, consulPorts)));
         droppedBefore = dropped();

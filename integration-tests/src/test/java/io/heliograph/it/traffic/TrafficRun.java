@@ -54,7 +54,8 @@ public final class TrafficRun {
         List<AutoCloseable> parts = new ArrayList<>();
         int status = 1;
         try {
-            String[] layout = options.getOrDefault("--dark", isPromoting ? Promotions.LAYOUT : "1+1+1").split("\\+", -1);
+            String[] layout = options.getOrDefault("--dark", isPromoting ? Promotions.LAYOUT : "1+1+1")
+                    .split("\\+", -1);
             List<DataCentre> centres = new ArrayList<>();
             for (int number = 1; number <= CENTRES; number++) {
                 int servers = number <= layout.length ? Integer.parseInt(layout[number - 1]) : 0;

@@ -23,7 +23,7 @@ class NameCheckTest {
     void start() throws IOException {
         node = TestNode.alone();
         node.masters.add("orders", HostPort.parse("db1:3306"), false);
-        node.monitor("orders", Monitoring.Kind.MYSQL, List.of(HostPort.parse("db1:3306")));
+        node.monitor("orders", Monitoring.Kind.MYSQL, List.of(HostPort.parse("db1:3306"), HostPort.parse("db9:3306")));
         node.masters.add("shop", HostPort.parse("db2:3306"), false);
     }
 
@@ -47,7 +47,7 @@ class NameCheckTest {
                 call("PUT", "/v1/clusters/" + alias, "{'master':'db3:3306'}"),
                 call("PUT", "/v1/clusters/" + alias, "{'master':'db3:3306','servers':['db4:3306']}"),
                 call("PUT", "/v1/clusters/" + alias + "/declaration", "{}"),
-                call("PUT", "/v1/clusters/" + alias + "/declaration?dryRun=true", "{}"),
+                call("PUT", "/v1/clusters/" + alias + "/declaration", "{'dryRun':true}"),
                 call("POST", "/v1/clusters/shop/rename", "{'alias':'" + alias + "'}"),
                 node.client.get("/api/set-cluster-alias/shop?alias=" + alias));
     }

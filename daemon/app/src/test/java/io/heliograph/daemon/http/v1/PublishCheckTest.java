@@ -193,8 +193,8 @@ class PublishCheckTest {
 
         Reply reply = report(route, replica.address());
         assertThat(reply.status()).isEqualTo(409);
-        assertThat(reply.type()).endsWith(route.equals("master") ? "conflict" : "not-published");
-        assertThat(reply.detail()).contains("it needs 0-1-1", "--force");
+        assertThat(reply.json().path("type").asText()).endsWith(route.equals("master") ? "conflict" : "not-published");
+        assertThat(reply.detail()).contains("it needs 0-1:1-1", "--force");
         assertThat(published()).isEqualTo(master.address());
         assertThat(publish("orders", replica.address(), ",\"force\":true").status())
                 .isEqualTo(200);
@@ -225,7 +225,7 @@ class PublishCheckTest {
     @ValueSource(strings = {"master", "promotion"})
     void when_the_server_rejects_the_login_then_it_is_published_unless_the_master_accepts_writes(String route)
             throws IOException {
-        replica.loginError = "Access denied for user 'helio'";
+        replica.denial = "Access denied for user 'helio'";
         monitorOnAllNodes();
         promoteReplica();
         assertThat(report(route, replica.address()).detail()).contains("cannot be probed", "accepts writes");

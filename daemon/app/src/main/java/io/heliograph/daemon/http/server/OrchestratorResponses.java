@@ -40,6 +40,9 @@ public final class OrchestratorResponses {
 
     /** For a write that was neither committed nor rejected by the state machine. */
     public static ApiResponse notWritten(WriteOutcome outcome) {
+        if (outcome instanceof WriteOutcome.Invalid invalid) {
+            return error(invalid.message());
+        }
         return error(
                 outcome instanceof WriteOutcome.Unknown unknown
                         ? "outcome unknown: " + unknown.message()

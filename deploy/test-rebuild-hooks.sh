@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Follows docs/how-to/rebuild-hooks.md on three copies of this machine, with systemd, sshd and sudo. Rebuilds a replica
+# Follows docs/how-to/rebuild.md on three copies of this machine, with systemd, sshd and sudo. Rebuilds a replica
 # with both hooks under the shipped unit, and attacks the database hosts with the node's key.
 #
 #   deploy/test-rebuild-hooks.sh DISTRIBUTION
@@ -49,8 +49,11 @@ request() {
   echo | on node1 sudo -u heliograph ssh -F /etc/heliograph/ssh_config "$1" "rebuild 3306 $2 9 $series 1 none"
 }
 
-# Prints the guide's code blocks in the language $1, without the machines that this test lacks.
-blocks() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`/d; s/ node2 node3\| db3//; p}" "$root/docs/how-to/rebuild-hooks.md"; }
+# NAME: prints the guide's code block with that title, without the machines that this test lacks.
+block() {
+  sed -n "/^\`\`\`[a-z]* title=\"$1\"\$/,/^\`\`\`\$/{/^\`/d; s/ node2 node3\| db3//; p}" \
+    "$root/docs/how-to/rebuild.md" | grep . || fail "the guide has no code block named '$1'"
+}
 
 # TEXT COMMAND...: the command must fail, and print the text.
 expect_refusal() {
@@ -93,11 +96,14 @@ sql db2 "change master to master_host = 'db1', master_user = 'repl', master_pass
 install_node
 
 step "following the guide"
-{ echo && blocks yaml; } >>"$work/node1/etc/heliograph/heliograph.yaml"
+{ echo && block heliograph.yaml; } >>"$work/node1/etc/heliograph/heliograph.yaml"
 on node1 systemctl start heliograph
 await as_operator 'heliograph cluster add orders db1:3306 --server db2:3306'
 as_operator 'heliograph generate sql orders --rebuild | ssh db1 sudo mariadb --binary-mode'
-as_operator "$(blocks sh)"
+for name in 'Create the ssh keys' 'Install the helper' 'Test the connection'; do
+  commands="$(block "$name")"
+  as_operator "$commands"
+done
 
 step "a hostile node gets no shell, terminal, file transfer or tunnel"
 expect_refusal 'invalid request' node_ssh db1

@@ -4,6 +4,16 @@
 #   sudo ./install.sh PUBLIC_KEYS
 #
 #   PUBLIC_KEYS  a file with the public ssh key of every node; it replaces the keys of an earlier run
+#
+# Gives the user mysql the shell /bin/sh, which sshd needs to run the helper, and installs:
+#
+#   /usr/local/lib/heliograph-mariadb-helper                  the helper
+#   /etc/heliograph-mariadb-helper/authorized_keys            the nodes' keys
+#   /etc/ssh/sshd_config.d/heliograph-mariadb-helper.conf     forces the helper on every ssh login of mysql, without
+#                                                             forwarding or a terminal
+#   /etc/sudoers.d/heliograph-mariadb-helper                  lets mysql stop and start the service mariadb
+#   /etc/systemd/system/mariadb.service.d/00-heliograph.conf  drops the unit's environment files, which mysql can write
+#                                                             and only Galera needs
 set -euo pipefail
 
 here="$(dirname "$(realpath "$0")")"

@@ -8,6 +8,18 @@ cd /
 here="${0%/*}" settings="$1" verb="$2" port="$3"
 
 # --- settings: override them in the settings file. Each function gets the server's port first. ------------------------
+#
+# The file is /etc/heliograph-mariadb-helper/settings.conf, and only root should be able to write it. Begin the names of
+# your own variables and functions with site_. The helper's user must own the data directory.
+#
+# This example is for several servers on one host. Give each unit its own sudo rule, without wildcards, and a copy of
+# mariadb.service.d/00-heliograph.conf.
+#
+#   stop_server() { sudo -n systemctl stop "mariadb@$1"; }
+#   start_server() { sudo -n systemctl start "mariadb@$1"; }
+#   data_directory() { echo "/var/lib/mysql-$1"; }
+#   client_options() { printf '%s\n' --user=mysql "--socket=/run/mysqld/$1.sock"; }
+#   server_program() { mariadbd "--defaults-group-suffix=.$1" "${@:2}"; }
 
 # Stops the server, and keeps its supervisor from starting it. Must succeed for a stopped server.
 stop_server() { sudo -n /usr/bin/systemctl stop mariadb; }

@@ -122,7 +122,7 @@ class MySqlReleasesIT {
         }
     }
 
-    /** Follows {@code docs/how-to/upgrade-databases.md}. */
+    /** Follows {@code docs/how-to/switchover.md#upgrade-the-database-servers}. */
     @Test
     void when_the_servers_are_upgraded_one_by_one_then_only_the_older_version_is_ignored_and_no_write_is_lost()
             throws Exception {

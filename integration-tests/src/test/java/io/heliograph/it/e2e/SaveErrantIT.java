@@ -346,10 +346,7 @@ class SaveErrantIT {
 
     /** Runs the guide's commands for this client. */
     private void replay(Run saved, String tools, String client, String address) {
-        String commands = Documentation.blocks("docs/how-to/replay-errant.md", "sh").stream()
-                .filter(block -> block.startsWith(client))
-                .findFirst()
-                .orElseThrow();
+        String commands = Documentation.block("docs/how-to/rebuild.md", "Replay with " + client);
         String login = "--no-defaults -udba -psecret -h" + address.replace(":", " -P");
         Commands.run(List.of(
                 "bash",

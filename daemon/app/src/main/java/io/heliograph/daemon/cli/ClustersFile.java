@@ -33,7 +33,7 @@ import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * Reads and writes the file of {@code heliograph apply}; see {@code docs/how-to/clusters-file.md}. Its keys are the
+ * Reads and writes the file of {@code heliograph apply}; see {@code docs/how-to/monitoring.md}. Its keys are the
  * options of {@code cluster configure}. {@link Declaration} judges each value, and this class adds the line to its
  * verdict.
  */

@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
  * A master change, what a failover has left on its old master, or a condition.
  *
  * @param id the name of the condition, or the result of {@link #idOf} for a master change
- * @param json as {@code docs/how-to/notifications.md} shows it. Each field is one line without control characters,
+ * @param json as {@code docs/how-to/on-call.md} shows it. Each field is one line without control characters,
  *     whatever a caller, a database or a hook has put into it
  */
 record Event(Priority priority, Subject subject, String id, ObjectNode json) {

@@ -79,7 +79,7 @@ public record Configuration(
      * @param id Id of this node, such as `dc1`. It must be listed in `raft.members`.
      * @param dataDir Directory for the Raft log, the snapshots and the internal store. Each node needs its own.
      * @param dataCentre Data centre of this node, spelled as in `--server HOST:PORT@DC`. Heliograph uses it to find the
-     *     node that can [fence a master](../how-to/fencing.md) from within its data centre. The default is the node's
+     *     node that can [fence a master](../how-to/hooks.md#fence-the-old-master) from within its data centre. The default is the node's
      *     id.
      */
     public record Node(
@@ -213,10 +213,10 @@ public record Configuration(
     }
 
     /**
-     * Receivers of master changes and conditions ([notifications.md](../how-to/notifications.md)). The leader sends
+     * Receivers of master changes and conditions ([on-call.md](../how-to/on-call.md#send-notifications)). The leader sends
      * them, so set the same on every node.
      *
-     * @param command Program that the leader runs for each [notification](../how-to/notifications.md). It gets the
+     * @param command Program that the leader runs for each [notification](../how-to/on-call.md#send-notifications). It gets the
      *     event as JSON on standard input, and the event's fields as environment variables.
      * @param url Webhook to which the leader posts each event as JSON.
      * @param form Format of the webhook's payload. `event` has all fields of the event, and each other format suits the
@@ -288,7 +288,7 @@ public record Configuration(
      *     probed every second, or every three seconds if there are hundreds.
      * @param blankAfter When a [master has been dead](topology.md#a-dead-master) for this long, the nodes empty its
      *     keys, so that proxies stop routing to it. If this is set, an asynchronous failover also
-     *     [empties the keys at its start](../how-to/fencing.md#empty-the-keys). By default, the keys name a dead master
+     *     [empties the keys at its start](../how-to/hooks.md#empty-the-keys). By default, the keys name a dead master
      *     until another master is published. The value on the current leader applies.
      * @param failoverLimit How many automatic failovers that may lose data can start within `failover-limit-period`,
      *     across all clusters. [Further failovers wait](../runbooks/failover-limit.md). The value on the current leader

@@ -44,7 +44,7 @@ class DocumentationPagesTest {
                     .contains("RequestDispatcher", "href=\"failover.md")
                     .doesNotContain(".java\"");
             assertThat(node.client
-                            .call("GET", "/docs/reference/page.md", "", browser)
+                            .call("GET", "/docs/how-to/on-call.md", "", browser)
                             .body())
                     .contains("<h1")
                     .doesNotContain("<img");

@@ -17,7 +17,7 @@
 # the newest Java 17 of this distribution, the bill of materials, and SHA256SUMS. Fails if two builds of the commit
 # differ. Needs Debian, a JDK 17, Maven, git and rpmbuild; --package needs only dpkg-deb of Debian. The test installs
 # the package on this machine, as root, and purges it; it runs the image if there is a Docker engine.
-# See docs/how-to/release.md.
+# See docs/design/development.md#publish-a-release.
 set -euo pipefail
 
 root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"

@@ -5,7 +5,7 @@
 #                                  [--module M] [-DNAME=VALUE...]
 #
 #   SUITE          quick (the default): the first tier; ci: what .ci/run adds to it; ha, raft, stores, interfaces or
-#                  current-servers: the JUnit tests of that part of .ci/nightly. CONTRIBUTING.md says what each contains
+#                  current-servers: the JUnit tests of that part of .ci/nightly. See docs/design/development.md
 #   --test T       run only this class or method, whatever its suite; SUITE still chooses the servers it may use, and the defaults below
 #   --module M     run only the unit tests of the suite in this module: kv-adapters, raft-fsm, core, failover or app
 #   --seed N       seed of the fuzzers and of each simulation's first history; 0 in quick and ci, otherwise random, and printed.

@@ -1,4 +1,4 @@
-# docs/how-to/release.md explains the variables and secrets.
+# docs/design/development.md#publish-a-release explains the variables and secrets.
 name: Release
 on:
   push: { tags: ["v*"] }

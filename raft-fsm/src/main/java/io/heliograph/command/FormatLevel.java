@@ -10,8 +10,8 @@ import java.util.Map;
  * read. It is part of the replicated state, starts at {@link #FIRST} and never falls. Commands of a higher level are
  * not written.
  *
- * <p>A format that changes after a release gets the next level in {@link #SUPPORTED}. {@code CONTRIBUTING.md} describes
- * how.
+ * <p>A format that changes after a release gets the next level in {@link #SUPPORTED}.
+ * {@code docs/design/development.md#change-a-format} describes how.
  */
 public final class FormatLevel {
 

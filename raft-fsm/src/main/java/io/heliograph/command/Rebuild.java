@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The replacement of one server's data by a copy, running or ended. It is part of the {@link RoleState}, so that a new
- * leader continues it. {@code docs/design/rebuild.md} has the phases, and what a crash leaves behind in each.
+ * leader continues it. {@code docs/design/failover.md#rebuilds} has the phases, and what a crash leaves behind.
  *
  * @param id the {@link RoleState#version} on which it began
  * @param erasure null before {@link Phase#COPYING}

@@ -6,7 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What the log records about one server. It is part of the {@link RoleState}. Immutable.
- * {@code docs/design/server-state.md} has the diagram of its lifecycle.
+ *
+ * <p>Its parts are small, independent types instead of flags, so that they cannot contradict each other. A replaced
+ * master, a rebuilt server and a replica that has missed a failover are all unchecked until their comparison, and then
+ * either rejoin or are diverged. The old master of a switchover stays consistent, and rejoins at once.
  */
 public record ServerState(
         Identity identity,

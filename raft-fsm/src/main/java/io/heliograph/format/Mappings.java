@@ -246,7 +246,7 @@ final class Mappings {
 
     private static IllegalStateException mismatch(Type type, String schema, String cause) {
         return new IllegalStateException(type.getTypeName() + " does not match " + schema + ": " + cause
-                + "; see \"Change a format\" in CONTRIBUTING.md");
+                + "; see docs/design/development.md#change-a-format");
     }
 
     private static Class<?> classOf(Type type) {

@@ -72,6 +72,6 @@ class RecordCodecTest {
                         "@Nullable and optional go together")
                 .forEach((type, cause) -> assertThatThrownBy(
                                 () -> RecordCodec.exact(type, ModelProto.MeasuredLoss.getDefaultInstance()))
-                        .hasMessageContainingAll(cause, "CONTRIBUTING.md"));
+                        .hasMessageContainingAll(cause, "docs/design/development.md"));
     }
 }

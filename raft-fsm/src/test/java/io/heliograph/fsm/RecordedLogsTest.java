@@ -39,7 +39,7 @@ class RecordedLogsTest {
             """
         Nodes with this build and nodes with an earlier one would diverge during a rolling upgrade.
         Do not record the log again. Let the proposer decide, or make the change depend on the next format level.
-        See "Change a format" in CONTRIBUTING.md.
+        See docs/design/development.md#change-a-format.
         """;
 
     /** The command types, events and completed operations that the replayed logs have had. */
@@ -65,7 +65,7 @@ class RecordedLogsTest {
         }
 
         assertThat(covered)
-                .as("Record a log with what is missing; see \"Change a format\" in CONTRIBUTING.md")
+                .as("Record a log with what is missing; see docs/design/development.md#change-a-format")
                 .contains(Command.Type.values())
                 .contains(Step.Event.values())
                 .contains(Reparent.Kind.SWITCHOVER, Reparent.Kind.AUTOMATIC_FAILOVER, Rebuild.Phase.COMPLETED);

@@ -42,15 +42,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.random.RandomGenerator;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Enforces the dependencies between packages that {@code docs/design/architecture.md} documents, in all modules. */
+/** Enforces the dependencies between packages in all modules, and keeps the deterministic ones deterministic. */
 @Tag("ci")
 class ArchitectureTest {
 
@@ -85,9 +83,97 @@ class ArchitectureTest {
     private static final String[] ADAPTERS = {
         ROOT + "kv.consul..", ROOT + "kv.zookeeper..", ROOT + "kv.jdbc..", ROOT + "kv.etcd..", ROOT + "kv.kubernetes.."
     };
-    private static final Pattern ROW = Pattern.compile("\\| `([a-z0-9.]+)` \\| [^|]+ \\| ([^|]+) \\|");
-    private static final Pattern LINK = Pattern.compile("\\]\\(([^)#:]+)\\)");
-    private static final Pattern NAME = Pattern.compile("`([a-z0-9.]+)`");
+
+    /** Each package, and exactly the packages that it uses. An indented line continues the previous one. */
+    private static final String DEPENDENCIES =
+            """
+            kv:
+            kv.consul: kv net
+            kv.etcd: kv
+            kv.kubernetes: kv net
+            kv.jdbc: kv net
+            kv.zookeeper: kv
+            net:
+            format:
+            command: kv net format
+            fsm: kv net format command
+            raft:
+            raft.net: kv net raft
+            raft.atomix: raft raft.net raft.atomix.log raft.atomix.membership raft.atomix.snapshot raft.atomix.server
+            raft.atomix.log: raft
+            raft.atomix.membership: raft raft.net raft.atomix.log
+            raft.atomix.snapshot: raft raft.atomix.log raft.atomix.membership
+            raft.atomix.server: raft raft.net raft.atomix.log raft.atomix.membership raft.atomix.snapshot
+            daemon.group: format raft
+            daemon.auth: command fsm
+            daemon.config: kv kv.consul kv.etcd kv.jdbc kv.kubernetes kv.zookeeper net command raft raft.net daemon.auth
+                daemon.layout daemon.text
+            daemon.layout: kv net command
+            daemon.delivery: kv net command fsm raft daemon.group daemon.layout daemon.condition
+            daemon.stores: kv kv.consul kv.etcd kv.jdbc kv.kubernetes kv.zookeeper daemon.config daemon.layout
+                daemon.delivery daemon.text
+            daemon.node: kv net command fsm raft raft.net raft.atomix daemon.config daemon.delivery daemon.stores
+                daemon.metrics daemon.condition
+            daemon.masters: kv net command fsm raft daemon.group daemon.condition
+            daemon.db: kv net command
+            daemon.db.client: kv net daemon.db
+            daemon.condition: command net
+            daemon.ha.model: net command fsm daemon.db daemon.condition
+            daemon.ha.explain: kv net command fsm daemon.db daemon.ha.model daemon.condition
+            daemon.ha.topology: net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.condition
+            daemon.ha.detect: net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology
+                daemon.condition
+            daemon.ha.plan: net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology
+                daemon.condition
+            daemon.ha.rebuild: net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology
+                daemon.ha.plan
+            daemon.ha.roles: kv net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology
+                daemon.ha.plan daemon.ha.rebuild
+            daemon.ha.reparent: kv net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology
+                daemon.ha.plan daemon.ha.rebuild daemon.ha.roles
+            daemon.ha.status: net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology
+                daemon.ha.detect daemon.ha.plan daemon.ha.rebuild daemon.ha.roles daemon.condition daemon.ha.reparent
+            daemon.ha.control: kv net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology
+                daemon.ha.detect daemon.ha.plan daemon.ha.rebuild daemon.ha.roles daemon.ha.reparent daemon.ha.status
+                daemon.condition
+            daemon.ha.runtime: kv net command fsm raft daemon.group daemon.masters daemon.db daemon.db.client
+                daemon.ha.model daemon.ha.explain daemon.ha.topology daemon.ha.plan daemon.ha.rebuild daemon.ha.roles
+                daemon.ha.reparent daemon.ha.status daemon.ha.control daemon.condition daemon.process daemon.text
+            daemon.admin: kv net command fsm raft daemon.group daemon.auth daemon.config daemon.masters daemon.ha.model
+                daemon.ha.detect daemon.ha.explain daemon.ha.topology daemon.ha.roles daemon.ha.runtime daemon.json
+                daemon.condition
+            daemon.json:
+            daemon.health: command daemon.condition daemon.config daemon.delivery daemon.group daemon.ha.explain
+                daemon.ha.model daemon.ha.runtime daemon.json fsm kv net raft
+            daemon.notify: kv net command fsm raft daemon.group daemon.config daemon.masters daemon.ha.explain
+                daemon.process daemon.text daemon.condition daemon.health
+            daemon.debug: net command fsm kv daemon.config daemon.db daemon.ha.model daemon.ha.runtime daemon.text
+                daemon.log
+            daemon.process: daemon.text
+            daemon.metrics: kv net command fsm raft daemon.config daemon.delivery daemon.ha.model daemon.text
+                daemon.condition daemon.health
+            daemon.log: daemon.config daemon.text
+            daemon.text:
+            daemon.http: daemon.auth daemon.config daemon.delivery daemon.masters daemon.ha.runtime daemon.metrics
+                daemon.http.server daemon.http.write daemon.http.v1 daemon.http.orchestrator daemon.admin daemon.debug
+                daemon.health
+            daemon.http.server: kv net fsm raft.net daemon.auth daemon.config daemon.masters daemon.text daemon.json
+            daemon.http.write: kv net command fsm raft daemon.group daemon.auth daemon.config daemon.delivery
+                daemon.masters daemon.http.server daemon.json daemon.condition daemon.health
+            daemon.http.v1: kv net command fsm raft daemon.group daemon.auth daemon.config daemon.delivery
+                daemon.masters daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology daemon.ha.plan
+                daemon.ha.rebuild daemon.ha.roles daemon.ha.status daemon.ha.control daemon.ha.runtime daemon.notify
+                daemon.metrics daemon.http.server daemon.http.write daemon.admin daemon.json daemon.debug
+                daemon.condition daemon.health
+            daemon.http.orchestrator: kv net command fsm raft daemon.group daemon.auth daemon.config daemon.masters
+                daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology daemon.text daemon.ha.plan
+                daemon.ha.runtime daemon.http.server daemon.http.write daemon.http.v1 daemon.admin daemon.condition
+            daemon.cli: kv net command raft raft.net daemon daemon.auth daemon.config daemon.delivery daemon.node
+                daemon.db daemon.db.client daemon.ha.explain daemon.text daemon.cli.client daemon.cli.terminal
+                daemon.admin daemon.http.server daemon.json
+            daemon.cli.client: net raft.net daemon.config daemon.text daemon.cli.terminal
+            daemon.cli.terminal: daemon.text
+            """;
 
     private static JavaClasses classes = new ClassFileImporter().importClasses();
 
@@ -120,7 +206,7 @@ class ArchitectureTest {
     }
 
     @Test
-    void when_a_package_uses_others_then_they_are_those_that_the_architecture_page_lists() throws IOException {
+    void when_a_package_uses_others_then_they_are_the_listed_ones() {
         Map<String, Set<String>> used = new TreeMap<>();
         for (JavaClass type : classes) {
             Set<String> targets = used.computeIfAbsent(type.getPackageName(), name -> new TreeSet<>());
@@ -132,37 +218,25 @@ class ArchitectureTest {
         }
         used.remove(DAEMON); // wires all others
 
-        Map<String, Set<String>> documented = documented();
-        assertThat(documented.keySet()).isEqualTo(used.keySet());
-        used.forEach((name, targets) -> assertThat(documented.get(name))
-                .as("packages that %s uses", name)
-                .isEqualTo(targets));
+        Map<String, Set<String>> allowed = allowed();
+        assertThat(allowed.keySet()).isEqualTo(used.keySet());
+        used.forEach((name, targets) ->
+                assertThat(allowed.get(name)).as("packages that %s uses", name).isEqualTo(targets));
     }
 
-    private static Map<String, Set<String>> documented() throws IOException {
-        Map<String, Set<String>> documented = new TreeMap<>();
-        ROW.matcher(Files.readString(Path.of("../..", "docs", "design", "architecture.md")))
-                .results()
-                .forEach(row -> documented.put(ROOT + row.group(1), names(row.group(2))));
-        assertThat(documented).containsKey(DAEMON);
-        documented.remove(DAEMON);
-        return documented;
-    }
-
-    @Test
-    void when_the_architecture_page_links_to_a_file_then_it_exists() throws IOException {
-        Path docs = Path.of("../..", "docs", "design");
-        assertThat(LINK.matcher(Files.readString(docs.resolve("architecture.md")))
-                        .results())
-                .hasSizeGreaterThan(20)
-                .allSatisfy(link -> assertThat(docs.resolve(link.group(1))).exists());
-    }
-
-    private static Set<String> names(String cell) {
-        return NAME.matcher(cell)
-                .results()
-                .map((MatchResult name) -> ROOT + name.group(1))
-                .collect(Collectors.toCollection(TreeSet::new));
+    private static Map<String, Set<String>> allowed() {
+        Map<String, Set<String>> allowed = new TreeMap<>();
+        for (String entry : DEPENDENCIES.split("\n(?! )", -1)) {
+            List<String> names = Pattern.compile("[a-z0-9.]+")
+                    .matcher(entry)
+                    .results()
+                    .map(name -> ROOT + name.group())
+                    .toList();
+            if (!names.isEmpty()) {
+                allowed.put(names.get(0), new TreeSet<>(names.subList(1, names.size())));
+            }
+        }
+        return allowed;
     }
 
     @Test
@@ -264,7 +338,7 @@ class ArchitectureTest {
         hold(core.should().callMethodWhere(target(nameMatching("wait|parallel|parallelStream"))));
     }
 
-    /** The table on the architecture page says what the packages use; this says what they may use. */
+    /** Limits what {@link #DEPENDENCIES} may list. */
     @Test
     void when_a_layer_of_the_controller_uses_another_then_only_a_lower_one() {
         List<String> layers = Stream.concat(

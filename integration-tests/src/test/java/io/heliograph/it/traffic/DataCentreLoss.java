@@ -18,6 +18,9 @@ import java.util.stream.Collectors;
  * master in dc1. From the fault to full redundancy, the nodes get no request that changes anything, except for a
  * pair's rebuild. {@link Endurance} checks the rows at the end. A missed target is only printed, because the times
  * depend on the machine's load.
+ *
+ * <p>The power cut loses no data that a server has written without flushing it. Two servers of one data centre listen
+ * on different addresses, but connect from the same.
  */
 final class DataCentreLoss implements Endurance.Steps {
     private enum Outage {

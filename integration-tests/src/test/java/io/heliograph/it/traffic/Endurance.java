@@ -29,6 +29,10 @@ import org.awaitility.core.ConditionTimeoutException;
  * the set-up, only the applications write to a server, and the nodes get no request that changes anything.
  * {@link RollingUpgrade} runs the same rounds and checks, between its own steps. {@link Partition} uses the
  * same cluster, with its own checks. {@link DataCentreLoss} has its own faults and layouts, and the same checks.
+ *
+ * <p>The cluster has semi-sync, no cooldown, automatic rebuilds with the shipped hooks, and the accounts that
+ * {@code heliograph generate sql} prints. A round that is stuck for four minutes fails the run. The table holds only
+ * megabytes, so the run says nothing about the duration of a real rebuild.
  */
 final class Endurance {
 

@@ -29,6 +29,13 @@ import org.awaitility.core.ConditionTimeoutException;
 /**
  * Does a DBA's routine work on a loaded cluster in distant data centres, and finally kills its master. Compares what
  * the nodes report with what has really happened.
+ *
+ * <p>The nodes are polled ten times a second, and may show only the conditions that the current {@link Step} justifies.
+ * The load is 50 transactions a second, or 1,500 in the busy switchover, and a connection between data centres carries
+ * at most 15 MB a second. Each replica has four applier threads, or one on MariaDB without semi-sync.
+ *
+ * <p>All files are in memory, so the run needs about 8 GB, and its times include no disk. The busy switchover fails if
+ * sysbench reaches less than 80 % of its rate, or if the replicas cannot keep up.
  */
 final class Production implements AutoCloseable {
 

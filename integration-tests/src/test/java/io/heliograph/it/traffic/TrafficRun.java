@@ -17,7 +17,12 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Runs three data centres through random failovers, and reports what the applications saw. */
+/**
+ * Runs three data centres through random failovers, and reports what the applications saw.
+ *
+ * <p>If the master is killed in mid-transaction, the outage includes the time for which that transaction blocked other
+ * commits.
+ */
 public final class TrafficRun {
 
     private static final int CENTRES = 3;

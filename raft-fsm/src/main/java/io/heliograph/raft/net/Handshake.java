@@ -40,7 +40,7 @@ final class Handshake extends ChannelInboundHandlerAdapter {
         void failed(String peer, Channel channel, Throwable reason);
     }
 
-    /** Nodes with different versions never exchange messages. Development builds before 0.1.0 send 0 or 1. */
+    /** Nodes with different versions never exchange messages. */
     static final long PROTOCOL_VERSION = 2;
 
     /** Timeout for the whole handshake, including the TLS handshake. */

@@ -42,6 +42,15 @@ import java.util.stream.Collectors;
 /**
  * One simulated run of a group: random writes, faults and membership changes, then a fault-free period in which the
  * group must recover. The seed determines every event.
+ *
+ * <p>At every moment, each term has at most one leader, each node votes once per term, all nodes apply the same
+ * commands, and every acknowledged entry is on a majority of the disks. A node that claims to be current as of some
+ * moment has every write that was acknowledged before it.
+ *
+ * <p>After the faults, a leader must commit its last entry without another write, a new write must commit, every
+ * earlier write must have an outcome, and every member must catch up. A follower whose disk hangs must cause no
+ * election. With one slow disk, the other nodes must apply a write within three times the one-way latency. Requests on
+ * a slow link do not delay each other.
  */
 final class History {
 

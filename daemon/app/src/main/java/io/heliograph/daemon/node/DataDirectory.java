@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /** The data directory of one node, locked while it is open: it cannot be used by two processes or by another node. */
 public final class DataDirectory implements AutoCloseable {
 
-    /** Development builds before 0.1.0 wrote 1 to 3, whatever the format of their logs and snapshots. */
+    /** A directory with any other number is rejected, and left unchanged. */
     private static final int FORMAT = 4;
 
     private final Path directory;

@@ -17,14 +17,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Commands reject the data of development builds before 0.1.0, and change none of it. {@code StartIT} covers the
- * server.
- */
+/** Commands reject data in an unsupported, older format, and change none of it. {@code StartIT} covers the server. */
 @Tag("ci")
 class EarlierBuildTest {
 
-    /** Saved by a development build. */
     private static final Path SAVED = Path.of("src/test/resources/golden/snapshot-of-earlier-build.hex");
 
     @TempDir

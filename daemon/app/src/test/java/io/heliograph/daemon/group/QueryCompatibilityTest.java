@@ -35,7 +35,7 @@ class QueryCompatibilityTest {
 
     private static final Path GOLDEN = Path.of("src", "test", "resources", "golden", "queries");
     private static final String WHAT_TO_DO =
-            "Earlier builds send these messages, so change no golden file. A new query needs two new ones. See \"Change a format\" in CONTRIBUTING.md.";
+            "Earlier builds send these messages, so change no golden file. A new query needs two new ones. See docs/design/development.md#change-a-format.";
     private static final int NEWER = 999;
     private static final HostPort DB1 = new HostPort("db1", 3306);
 

@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The configuration of a node: one record for each block of the file. To add a key, add a component with {@link Key},
- * describe it here, and generate {@code docs/reference/configuration.md} (CONTRIBUTING.md). Checks that need more than
+ * describe it here, and follow {@code docs/design/development.md#regenerate-the-reference}. Checks that need more than
  * one key, or a file, are in {@link ConfigurationLoader}.
  *
  * @param group Name of the Raft group, which must be the same on every node. Each store records this name as its owner,

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 class SchemaCompatibilityTest {
 
     private static final Path RECORDED = Path.of("src", "test", "resources", "golden", "schema.txt");
-    private static final String GUIDE = " See \"Change a format\" in CONTRIBUTING.md.";
+    private static final String GUIDE = " See docs/design/development.md#change-a-format.";
 
     /** A field of a message, or a value of an enum. */
     private record Member(GenericDescriptor owner, GenericDescriptor self, int number, String type) {

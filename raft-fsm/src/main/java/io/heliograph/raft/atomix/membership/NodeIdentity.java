@@ -62,7 +62,6 @@ public record NodeIdentity(State state, Group group, LogPosition committed, Memb
     }
 
     private static final String FILE = "identity";
-    /** Development builds before 0.1.0 wrote 1 and 2. */
     private static final int VERSION = 3;
 
     /** An empty node. */

@@ -29,7 +29,6 @@ public record SnapshotEnvelope(LogPosition position, MemberList members, Bytes a
 
     static final String FILE = "snapshot";
 
-    /** Development builds before 0.1.0 wrote 1 and 2. */
     private static final int VERSION = 3;
 
     private static final int MAGIC = 0x48475253;

@@ -8,7 +8,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Row 18 of docs/design/guard.md. */
 class MemberHistoryTest {
 
     private final MemberHistory history = new MemberHistory(new MemberHistory.MemberList(0, members("a")));

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Sends messages to one real node in orders in which the library alone breaks a rule of Raft. See docs/design/guard.md.
+ * Sends messages to one real node in orders in which the library alone breaks a rule of Raft.
  */
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("ci")

@@ -29,6 +29,10 @@ import java.util.Optional;
  * </ol>
  *
  * <p>Each step follows from the log and the reads alone, so any leader continues, with any master.
+ *
+ * <p>A change of the GTIDs or a restore of the group cancels the acceptance. On MariaDB, one compound statement turns
+ * {@code gtid_strict_mode} off and on, and the server finishes it even if the leader crashes. If the operator kills
+ * that statement, the mode stays off until the server restarts.
  */
 public final class ErrantRepair {
 

@@ -19,14 +19,23 @@ import java.util.Optional;
 
 /**
  * The reconciler: decides the next operation that moves each server towards its role. The same rules set a cluster up,
- * repoint the replicas after a promotion, and repair a server after its restart. {@code docs/design/reconciler.md} has
+ * repoint the replicas after a promotion, and repair a server after its restart. {@code docs/design/failover.md} has
  * the table of what the leader may change.
  *
  * <p>This class orders the parts: {@link Verdicts}, {@link ReplacedMasters}, {@link MasterRole}, {@link Rejoining},
  * {@link ReplicaRole}, {@link SemiSyncSet}, {@link VanishedReplicas}, {@link ErrantRepair} and {@link Rebuilding}.
  *
  * <p>A round either commits a new {@link RoleState}, or runs operations that the committed one allows. So the log
- * always knows first, and any leader can finish what another one has begun.
+ * always knows first, and any leader can finish what another one has begun. If a leader dies
+ *
+ * <ul>
+ *   <li>after a replica has entered the semi-sync set, the next leader turns its ACKs on;
+ *   <li>while it restarts a receiver or repoints a server, the next leader starts the threads that the log lists, even
+ *       if the operator has also stopped them;
+ *   <li>while it waits for a marker, the next leader writes another;
+ *   <li>after it has recorded that the master commits alone, the next leader turns semi-sync off;
+ *   <li>while it releases commits, the next leader makes the master writable.
+ * </ul>
  *
  * <p>Threads: one object serves one round, on the controller's thread.
  */

@@ -30,8 +30,11 @@ import java.util.stream.Stream;
  * set. Otherwise, the master would count ACKs that the log does not know, and the cluster would not be protected.
  *
  * <p>This class changes no server. It begins a short maintenance, and the leader does the rest. If this node dies
- * meanwhile, the maintenance expires, and the server enters the set again. {@code docs/design/reconciler.md} lists the
- * states.
+ * meanwhile, the maintenance expires, and the server enters the set again. Repeating the request finishes the
+ * removal.
+ *
+ * <p>New semi-sync replicas are committed first, and stay monitored after a crash or a refusal. The request is refused
+ * if the master or the settings change before the last commit. A refusal ends the maintenance.
  *
  * <p><b>Threads:</b> one object serves one request, and blocks its thread.
  */

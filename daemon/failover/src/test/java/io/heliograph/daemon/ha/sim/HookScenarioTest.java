@@ -446,7 +446,6 @@ class HookScenarioTest extends Scenario {
         expectNoPromotion(5_000);
     }
 
-    /** Seed 160. */
     @Test
     void when_the_old_master_cannot_be_made_read_only_then_a_forced_failover_still_runs_pre_promote() {
         start(Setup.semiSync(MYSQL, 3).hook(PRE_PROMOTE, SUCCEEDS));

@@ -60,7 +60,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <h2>What no node can know in time</h2>
  *
- * No warning is possible here. {@code docs/design/reconciler.md} lists these races.
+ * No warning is possible here. {@code docs/risks.md} lists these races.
  *
  * <ol>
  *   <li>An asynchronous master that returns writable acknowledges writes until it is fenced. The leader has

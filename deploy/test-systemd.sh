@@ -34,10 +34,10 @@ operate() { run env HELIOGRAPH_CLI=/root/test/cli XDG_CONFIG_HOME=/root/settings
 status_contains() { [[ "$(operate status)" == *"$1"* ]]; }
 service_pid() { run systemctl show --property MainPID --value heliograph; }
 
-# Runs the first code block under the heading "Tarball". The page may name an earlier version.
+# Runs the code block "Install the tarball". The page may name an earlier version.
 install_tarball() {
   local commands
-  commands="$(awk '/^#+ Tarball$/ { found = 1 } found && /^```/ { if (inside++) exit; next } inside' "$page")"
+  commands="$(awk '/^```$/ { inside = 0 } inside; /^```sh title="Install the tarball"$/ { inside = 1 }' "$page")"
   [[ "$commands" =~ heliograph-[0-9.]+(-SNAPSHOT)?\.tar\.gz ]] || fail "install.md has no commands that install the tarball"
   commands="${commands//"${BASH_REMATCH[0]}"/${file##*/}}"
   run bash -euc "sudo() { \"\$@\"; }; cd /root; $commands" >"$work/install.log" 2>&1

@@ -1,4 +1,4 @@
-# Creates the group on the disk of heliograph-0, once, before the StatefulSet starts. See docs/how-to/install-in-kubernetes.md.
+# Creates the group on the disk of heliograph-0, once, before the StatefulSet starts. See docs/how-to/install.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -1,4 +1,4 @@
-# A group of three nodes in one Kubernetes cluster. See docs/how-to/install-in-kubernetes.md.
+# A group of three nodes in one Kubernetes cluster. See docs/how-to/install.md.
 apiVersion: v1
 kind: Service
 metadata:

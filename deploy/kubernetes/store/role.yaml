@@ -1,4 +1,4 @@
-# What a Kubernetes store needs in the namespace of its Services (docs/how-to/connect/kubernetes-service.md):
+# What a Kubernetes store needs in the namespace of its Services (docs/how-to/stores/kubernetes.md):
 #
 #   kubectl --namespace databases apply --filename role.yaml
 #

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("current-servers")
 class ConsulTemplateIT {
 
-    private static final String GUIDE = "docs/how-to/connect/consul-template.md";
+    private static final String GUIDE = "docs/how-to/connect/haproxy.md";
     private static final String CLUSTER = "/v1/clusters/orders";
     private static final String ORDERS_KEY = "mysql/master/orders";
     private static final String REPLICAS_KEY = "mysql/replicas/orders";
@@ -224,8 +224,8 @@ class ConsulTemplateIT {
         int port = FreePorts.next();
         closeLater(launcher.start(
                 centres.consul("dc3"),
-                Documentation.blocks(GUIDE, "hcl").get(0),
-                Documentation.blocks(GUIDE, "haproxy").get(2).replace(":3316\n", ":" + port + "\n")));
+                Documentation.block(GUIDE, "/etc/consul-template.hcl"),
+                Documentation.block(GUIDE, "/etc/haproxy/reads.ctmpl").replace(":3316\n", ":" + port + "\n")));
         ReadingApplication reader = closeLater(new ReadingApplication(port));
         expectReadsOn(reader, 2, 3, 4);
 
@@ -285,12 +285,12 @@ class ConsulTemplateIT {
     // ---- proxies
 
     private static String recipe() {
-        return Documentation.blocks(GUIDE, "haproxy").get(0);
+        return Documentation.block(GUIDE, "/etc/haproxy/haproxy.ctmpl");
     }
 
     /** The recipe without any guard, and with the guide's example of an existing server line for each cluster. */
     private static String unguarded() {
-        String line = Documentation.blocks(GUIDE, "haproxy").get(1);
+        String line = Documentation.block(GUIDE, "An unguarded line");
         String template = recipe().replaceAll(".*\"mysql/master/(\\w+)\".*\n", line.replace("orders", "$1"))
                 .replace("init-addr libc,none ", "");
         assertThat(template).doesNotContain("keyOrDefault", "init-addr");
@@ -302,7 +302,7 @@ class ConsulTemplateIT {
         int users = FreePorts.next();
         ConsulTemplate started = launcher.start(
                 consul,
-                Documentation.blocks(GUIDE, "hcl").get(0),
+                Documentation.block(GUIDE, "/etc/consul-template.hcl"),
                 template.replace(":3306\n", ":" + orders + "\n").replace(":3307\n", ":" + users + "\n"));
         return new Proxy(closeLater(started), orders, users);
     }

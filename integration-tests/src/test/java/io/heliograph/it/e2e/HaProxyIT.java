@@ -11,6 +11,7 @@ import io.heliograph.it.servers.ConsulServer;
 import io.heliograph.it.servers.Documentation;
 import io.heliograph.it.servers.GreetingServer;
 import io.heliograph.it.servers.HaProxy;
+import io.heliograph.it.servers.HaProxyGuide;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.PgBouncer;
@@ -104,11 +105,7 @@ class HaProxyIT {
 
     /** The configuration with Consul, for one data centre. */
     private static Proxy followConsul(String id, String alias) {
-        return followConsul(
-                centres.consul(id),
-                alias,
-                Documentation.blocks("docs/how-to/connect/haproxy-consul.md", "haproxy")
-                        .get(0));
+        return followConsul(centres.consul(id), alias, HaProxyGuide.withConsul());
     }
 
     private static Proxy followConsul(ConsulServer consul, String alias, String configuration) {
@@ -270,8 +267,7 @@ class HaProxyIT {
             centres.register("pg", one.address());
             try (Proxy proxy = followConsul("dc3", "pg")) {
                 await("a master").atMost(SOON).until(() -> isOpen(proxy.port()));
-                String configuration = Documentation.blocks("docs/how-to/connect/other-proxies.md", "ini")
-                        .get(0)
+                String configuration = Documentation.block(HaProxyGuide.PAGE, "pgbouncer.ini")
                         .replace("port=5432", "port=" + proxy.port() + " dbname=" + databaseOf(one));
                 try (PgBouncer bouncer = PgBouncer.start(configuration, one.user(), one.password());
                         Connection idle = bouncer.connect("orders");
@@ -320,15 +316,8 @@ class HaProxyIT {
 
     /** The configuration without Consul. */
     private static Proxy pollNodes(HeliographGroup group, TestCredentials credentials, boolean withFence) {
-        List<String> blocks = Documentation.blocks("docs/how-to/connect/haproxy.md", "haproxy");
         int port = FreePorts.next();
-        String configuration = blocks.get(0);
-        if (withFence) {
-            String first = "  http-after-response";
-            int at = configuration.indexOf(first);
-            configuration =
-                    configuration.substring(0, at) + blocks.get(2) + configuration.substring(at) + "\n" + blocks.get(1);
-        }
+        String configuration = withFence ? HaProxyGuide.withoutConsulWithQuorumCheck() : HaProxyGuide.withoutConsul();
         return pollNodes(
                 group,
                 credentials,
@@ -374,7 +363,6 @@ class HaProxyIT {
      * The configuration for reads, as the cluster {@code shop}: reads avoid the master, unless the replica is unusable.
      */
     private static void checkReads(HeliographGroup group, TestCredentials credentials) throws SQLException {
-        List<String> blocks = Documentation.blocks("docs/how-to/connect/haproxy.md", "haproxy");
         int port = FreePorts.next();
         try (MariaDbReplicas databases = MariaDbReplicas.start(2)) {
             MariaDbServer master = databases.server(1);
@@ -395,7 +383,7 @@ class HaProxyIT {
                     master.address(),
                     "10.0.0.2:3306",
                     replica);
-            try (Proxy proxy = pollNodes(group, credentials, blocks.get(0) + "\n" + blocks.get(3), port, addresses)) {
+            try (Proxy proxy = pollNodes(group, credentials, HaProxyGuide.withoutConsulWithReads(), port, addresses)) {
                 awaitReads(proxy, master, replica);
 
                 databases.run(2, "stop slave", "change master to master_delay = 3600", "start slave");
@@ -501,10 +489,7 @@ class HaProxyIT {
 
     /** The configuration with Consul that closes if no node is ready. */
     private static String withLease(HeliographGroup group, TestCredentials credentials) {
-        List<String> blocks = Documentation.blocks("docs/how-to/connect/haproxy-consul.md", "haproxy");
-        String servers = "  server-template";
-        assertThat(blocks.get(0)).contains(servers);
-        String configuration = blocks.get(0).replace(servers, blocks.get(2) + servers) + "\n" + blocks.get(1);
+        String configuration = HaProxyGuide.withConsulAndQuorumCheck();
         for (int i = 1; i <= 3; i++) {
             configuration = configuration.replace(
                     "10.0." + i + ".5:3000", group.node("dc" + i).httpUri().getAuthority());
@@ -523,8 +508,7 @@ class HaProxyIT {
                 ConsulServer blank = ConsulServer.start("blank")) {
             Map<String, Object> store = Stores.consul("blank", blank);
             store.put("blank-without-quorum", "3s");
-            String documented = Documentation.blocks("docs/how-to/connect/haproxy-consul.md", "haproxy")
-                    .get(0);
+            String documented = HaProxyGuide.withConsul();
             try (HeliographGroup group = HeliographGroup.builder()
                             .withAuthentication(credentials)
                             .snapshotAfterFailover(Duration.ofMillis(500))

@@ -17,7 +17,6 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -56,23 +55,23 @@ class MigrationIT {
             group = nodes;
             group.awaitNewestFormats();
             Files.writeString(home.resolve("orchestrator.conf.json"), "{\"RecoveryPeriodBlockSeconds\":600}");
-            Iterator<String> steps = Documentation.blocks(GUIDE, "sh").iterator();
 
-            assertThat(follow(steps.next())).contains("the downtime of " + address(3));
+            assertThat(follow(step("Import the clusters"))).contains("the downtime of " + address(3));
             assertAccountsAreMissing();
 
-            assertThat(follow(steps.next())).contains("orders: added; master " + address(1));
+            assertThat(follow(step("Register the clusters"))).contains("orders: added; master " + address(1));
 
-            assertThat(follow(steps.next())).contains("Nothing is missing.");
+            assertThat(follow(step("Check the servers"))).contains("Nothing is missing.");
             assertThat(follow("heliograph generate option-file orders"))
                     .contains("read_only")
                     .doesNotContain("init_rpl_role");
             assertOtherPrivilegedClientsStillBlock();
 
-            follow(steps.next());
+            follow(step("Test a switchover"));
             assertThat(master()).as("the preferred server").isEqualTo(address(2));
 
-            assertThat(follow(steps.next())).contains("failover readiness: ready", "cooldown: 10m");
+            assertThat(follow(step("Enable automatic failover")))
+                    .contains("failover readiness: ready", "cooldown: 10m");
             assertThat(follow("heliograph generate option-file orders")).doesNotContain("init_rpl_role");
             assertThat(shell("heliograph doctor orders").stdout())
                     .contains("GTIDs")
@@ -86,9 +85,12 @@ class MigrationIT {
                     .query(promoted, "select @@read_only + 0")
                     .equals("0"));
 
-            assertRollbackBlocksNoCommit(steps.next(), promoted);
-            assertThat(steps.hasNext()).isFalse();
+            assertRollbackBlocksNoCommit(step("Roll back"), promoted);
         }
+    }
+
+    private static String step(String name) {
+        return Documentation.block(GUIDE, name);
     }
 
     private void assertRollbackBlocksNoCommit(String commands, int master) throws Exception {

@@ -369,6 +369,6 @@ public final class ConsulServer extends RealServer {
 
     /** The ACL rules on the page of the Consul store. */
     public static String documentedRules() {
-        return Documentation.blocks("docs/how-to/stores/consul.md", "hcl").get(0);
+        return Documentation.block("docs/how-to/stores/consul.md", "heliograph-policy.hcl");
     }
 }

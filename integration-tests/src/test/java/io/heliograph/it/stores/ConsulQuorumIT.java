@@ -49,7 +49,7 @@ class ConsulQuorumIT {
 
     private static final Duration RECOVERY = Patience.seconds(60);
 
-    /** As docs/how-to/connect/haproxy-consul.md recommends. */
+    /** As docs/how-to/connect/haproxy.md recommends. */
     private static final String ONLY_CURRENT_DNS = "dns_config { allow_stale = false }";
 
     private static final int QUEUED_READS = 20;

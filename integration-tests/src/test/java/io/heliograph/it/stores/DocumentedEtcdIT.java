@@ -26,7 +26,7 @@ class DocumentedEtcdIT extends DocumentedStoreContract {
     /** Creates the user {@code helio} with the documented role, and requires a login from now on. */
     static void addDocumentedUser(EtcdServer server, String password) {
         List<String> prefixes = Pattern.compile("grant-permission helio --prefix readwrite (\\S+)")
-                .matcher(Documentation.read("docs/how-to/stores/etcd.md"))
+                .matcher(Documentation.block("docs/how-to/stores/etcd.md", "Grant the permissions"))
                 .results()
                 .map(grant -> grant.group(1))
                 .toList();

@@ -17,7 +17,7 @@ class DocumentedMariaDbIT extends DocumentedSqlContract {
     }
 
     @Override
-    String heading() {
-        return "MariaDB and MySQL";
+    String script() {
+        return "mysql.sql";
     }
 }

@@ -17,7 +17,7 @@ class DocumentedPostgresIT extends DocumentedSqlContract {
     }
 
     @Override
-    String heading() {
-        return "PostgreSQL";
+    String script() {
+        return "postgresql.sql";
     }
 }

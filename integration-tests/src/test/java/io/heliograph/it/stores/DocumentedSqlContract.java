@@ -14,12 +14,12 @@ abstract class DocumentedSqlContract extends DocumentedStoreContract {
 
     abstract SqlTable admin();
 
-    /** Heading of this database's section on the page. */
-    abstract String heading();
+    /** Name of this database's code block in the documentation. */
+    abstract String script();
 
     @Override
     Map<String, Object> prepare(Path secretFile) throws Exception {
-        for (String statement : DocumentedSql.below(heading())) {
+        for (String statement : DocumentedSql.statements(script())) {
             admin().run(statement);
         }
         Files.writeString(secretFile, DocumentedSql.PASSWORD);

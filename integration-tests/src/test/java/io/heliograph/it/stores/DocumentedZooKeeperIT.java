@@ -37,7 +37,7 @@ class DocumentedZooKeeperIT extends DocumentedStoreContract {
     @Override
     Map<String, Object> prepare(Path secretFile) throws Exception {
         String acl = Pattern.compile("setAcl \\S+ (\\S+)")
-                .matcher(Documentation.read("docs/how-to/stores/zookeeper.md"))
+                .matcher(Documentation.block("docs/how-to/stores/zookeeper.md", "zkCli.sh"))
                 .results()
                 .findFirst()
                 .orElseThrow()

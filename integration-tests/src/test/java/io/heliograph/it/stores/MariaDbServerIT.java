@@ -31,8 +31,8 @@ class MariaDbServerIT extends SqlServerContract {
     }
 
     @Override
-    String heading() {
-        return "MariaDB and MySQL";
+    String script() {
+        return "mysql.sql";
     }
 
     @Override

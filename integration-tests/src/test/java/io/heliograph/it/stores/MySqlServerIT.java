@@ -28,8 +28,8 @@ class MySqlServerIT extends SqlServerContract {
     }
 
     @Override
-    String heading() {
-        return "MariaDB and MySQL";
+    String script() {
+        return "mysql.sql";
     }
 
     @Override

@@ -32,8 +32,8 @@ class PostgresServerIT extends SqlServerContract {
     }
 
     @Override
-    String heading() {
-        return "PostgreSQL";
+    String script() {
+        return "postgresql.sql";
     }
 
     /** Affects only new sessions. */

@@ -56,8 +56,8 @@ abstract class SqlServerContract {
     /** Access as administrator. */
     abstract SqlTable admin();
 
-    /** Heading of this database's section in the documentation. */
-    abstract String heading();
+    /** Name of this database's code block in the documentation. */
+    abstract String script();
 
     /** Switches read-only mode for everyone except administrators. */
     abstract void setReadOnly(boolean readOnly) throws SQLException;
@@ -82,7 +82,7 @@ abstract class SqlServerContract {
     void executeDocumentedSql() throws SQLException {
         admin().run("drop table if exists kv_store");
         admin().run("drop user if exists " + DocumentedSql.USER);
-        for (String statement : DocumentedSql.below(heading())) {
+        for (String statement : DocumentedSql.statements(script())) {
             admin().run(statement);
         }
     }
@@ -140,7 +140,7 @@ abstract class SqlServerContract {
                 Connection other = DriverManager.getConnection(admin().url(), admin().user(), admin().password());
                 Statement statement = other.createStatement()) {
             other.setAutoCommit(false);
-            statement.execute(heading().startsWith("MariaDB") ? "lock table kv_store write" : "lock table kv_store");
+            statement.execute(script().startsWith("MariaDB") ? "lock table kv_store write" : "lock table kv_store");
 
             assertThat(deliver(store, cluster("a", 1))).isInstanceOf(StoreResult.Unavailable.class);
         }
@@ -159,7 +159,7 @@ abstract class SqlServerContract {
                     .isInstanceOf(StoreException.class)
                     .hasMessageContaining("reading kv_store: table kv_store cannot be used");
 
-            for (String statement : DocumentedSql.below(heading())) {
+            for (String statement : DocumentedSql.statements(script())) {
                 if (!statement.startsWith("create user")) {
                     admin().run(statement);
                 }
@@ -170,7 +170,7 @@ abstract class SqlServerContract {
 
     @Test
     void when_a_permission_is_missing_then_the_write_is_rejected_and_the_table_is_named() throws Exception {
-        String account = heading().startsWith("MariaDB") ? "'helio'@'%'" : "helio";
+        String account = script().startsWith("MariaDB") ? "'helio'@'%'" : "helio";
         admin().run("revoke update on kv_store from " + account);
         try (StoreAdapter store = open(OWNER)) {
             assertThat(deliver(store, cluster("a", 1)))

@@ -1,8 +1,8 @@
 package io.heliograph.it.traffic;
 
 import io.heliograph.it.servers.ConsulServer;
-import io.heliograph.it.servers.Documentation;
 import io.heliograph.it.servers.HaProxy;
+import io.heliograph.it.servers.HaProxyGuide;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
@@ -94,8 +94,7 @@ final class DataCentre implements AutoCloseable {
 
     /** Starts HAProxy as in the guide. It follows this data centre's Consul, and listens at {@link #proxyAddress}. */
     void startProxy() {
-        String configuration = Documentation.blocks("docs/how-to/connect/haproxy-consul.md", "haproxy")
-                .get(0)
+        String configuration = HaProxyGuide.withConsul()
                 .replace("127.0.0.1:3306", proxyAddress())
                 .replace("127.0.0.1:8600", host(number) + ":" + consul.dnsPort());
         proxy = HaProxy.start(inside, configuration, java.util.Map.of());

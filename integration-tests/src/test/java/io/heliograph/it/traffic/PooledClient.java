@@ -42,8 +42,7 @@ public final class PooledClient {
         this.id = id;
         writes = !user.equals(READER);
         Properties settings = new Properties();
-        settings.load(new StringReader(Documentation.blocks(GUIDE, "properties")
-                .get(0)
+        settings.load(new StringReader(Documentation.block(GUIDE, "pool.properties")
                 .replace("orders.db.example:3306/shop", address + "/heliograph")));
         HikariConfig config = new HikariConfig(settings);
         config.setUsername(user);

@@ -85,7 +85,7 @@ final class Pools implements AutoCloseable {
         this.heliograph = heliograph;
         start(
                 centre,
-                Documentation.blocks(PooledClient.GUIDE, "properties").get(1),
+                Documentation.block(PooledClient.GUIDE, "dns.security"),
                 List.of(
                         Pool.PROXY.arguments(Recipes.PROXY_FOR_WRITES),
                         Pool.DNS.arguments(Recipes.DNS_NAME),

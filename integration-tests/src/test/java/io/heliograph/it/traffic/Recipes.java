@@ -4,6 +4,7 @@ import io.heliograph.it.servers.CoreDns;
 import io.heliograph.it.servers.Documentation;
 import io.heliograph.it.servers.EtcdServer;
 import io.heliograph.it.servers.HaProxy;
+import io.heliograph.it.servers.HaProxyGuide;
 import io.heliograph.it.servers.KubernetesApiServer;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
@@ -24,7 +25,6 @@ final class Recipes {
     static final String PROXY_FOR_READS = "127.0.0.1:3317";
     static final String DNS_NAME = "orders.db.example:3306";
 
-    private static final String GUIDES = "docs/how-to/connect/";
     private static final String NAMESPACE = "databases";
 
     private final DataCentre centre;
@@ -42,21 +42,20 @@ final class Recipes {
         this.parts = parts;
         EtcdServer etcd = EtcdServer.startAt(centre.inside(), DataCentre.host(centre.number()));
         parts.add(etcd);
-        parts.add(new CoreDns(centre.inside(), block("dns.md", "text").replace("http://127.0.0.1:2379", etcd.url())));
-        addStore(block("dns.md", "yaml").replace("http://127.0.0.1:2379", etcd.url()));
+        parts.add(new CoreDns(
+                centre.inside(),
+                Documentation.block(PooledClient.GUIDE, "Corefile").replace("http://127.0.0.1:2379", etcd.url())));
+        addStore(Documentation.block(PooledClient.GUIDE, "heliograph.yaml")
+                .replace("http://127.0.0.1:2379", etcd.url()));
 
         kubernetes = KubernetesApiServer.start(centre.inside());
         parts.add(kubernetes);
         kubernetes.startProxy(DataCentre.host(centre.number()));
-        addStore(block("kubernetes-service.md", "yaml")
+        addStore(Documentation.block("docs/how-to/stores/kubernetes.md", "heliograph.yaml")
                 .replace("https://10.0.1.9:6443", kubernetes.url())
                 .replace(
                         "/etc/heliograph/kubernetes",
                         kubernetes.prepareStore(NAMESPACE).toString()));
-    }
-
-    private static String block(String guide, String language) {
-        return Documentation.blocks(GUIDES + guide, language).get(0);
     }
 
     private void addStore(String section) {
@@ -88,8 +87,7 @@ final class Recipes {
      * @param cli the directory of that name from {@code heliograph init}
      */
     void startProxy(Path cli) throws IOException {
-        List<String> blocks = Documentation.blocks(GUIDES + "haproxy.md", "haproxy");
-        String recipe = (blocks.get(0) + "\n" + blocks.get(3))
+        String recipe = HaProxyGuide.withoutConsulWithReads()
                 .replace("127.0.0.1:3306", PROXY_FOR_WRITES)
                 .replace("127.0.0.1:3307", PROXY_FOR_READS);
         parts.add(startHaProxy(centre, cli, recipe));
@@ -97,9 +95,7 @@ final class Recipes {
 
     /** Starts HAProxy without Consul at this address. It closes all connections when its data centre is isolated. */
     static HaProxy startProxyWithQuorumCheck(DataCentre centre, Path cli, String address) throws IOException {
-        List<String> blocks = Documentation.blocks(GUIDES + "haproxy.md", "haproxy");
-        String recipe =
-                blocks.get(0).replaceFirst(" *http-after-response", blocks.get(2) + "\n$0") + "\n" + blocks.get(1);
+        String recipe = HaProxyGuide.withoutConsulWithQuorumCheck();
         return startHaProxy(centre, cli, recipe.replace("127.0.0.1:3306", address));
     }
 

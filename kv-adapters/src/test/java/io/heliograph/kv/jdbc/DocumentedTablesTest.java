@@ -11,12 +11,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DocumentedTablesTest {
 
     @ParameterizedTest
-    @CsvSource({"MARIADB, MariaDB and MySQL", "POSTGRESQL, PostgreSQL", "SQLITE, SQLite"})
-    void when_a_table_is_documented_then_it_equals_the_one_that_the_adapter_creates(Dialect dialect, String heading)
+    @CsvSource({"MARIADB, mysql.sql", "POSTGRESQL, postgresql.sql", "SQLITE, sqlite.sql"})
+    void when_a_table_is_documented_then_it_equals_the_one_that_the_adapter_creates(Dialect dialect, String script)
             throws Exception {
         String document = Files.readString(Path.of("..", "docs", "how-to", "stores", "sql.md"));
-        String section = document.substring(document.indexOf("\n## " + heading + "\n"));
-        String block = section.substring(section.indexOf("```sql\n") + 7);
+        String fence = "```sql title=\"" + script + "\"\n";
+        assertThat(document).contains(fence);
+        String block = document.substring(document.indexOf(fence) + fence.length());
 
         assertThat(squeezed(block.substring(0, block.indexOf(';'))))
                 .isEqualTo(squeezed(dialect.createTable(JdbcSettings.DEFAULT_TABLE)));

@@ -473,7 +473,7 @@ public record Configuration(
     }
 
     /**
-     * @param keys One key of a custom [layout](layouts.md). `<name>` is the template of the key, and the value is the
+     * @param keys One key of a custom [layout](../how-to/publish.md#key-layouts). `<name>` is the template of the key, and the value is the
      *     template of its content.
      * @param json Template of an additional key, which holds the master, the revision and the time as one JSON object.
      */

@@ -128,6 +128,15 @@ public interface ReplicatedLog extends AutoCloseable {
      */
     List<String> mismatchedMembers();
 
+    /**
+     * Returns the ids of the members that have had the same state as this node since each of the
+     * {@link #mismatchedMembers} began to differ. A member that is too far behind to tell is in neither list.
+     */
+    List<String> agreeingMembers();
+
+    /** Returns how long the oldest unfinished write or fsync of this node's Raft files has taken; zero for none. */
+    Duration diskWait();
+
     /** Returns the random number of this node's group, 0 while the node is joining. */
     long group();
 

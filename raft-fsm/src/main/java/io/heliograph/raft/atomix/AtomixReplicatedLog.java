@@ -504,7 +504,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     private String noLeader(Duration timeout) {
         MembershipStatus status = membershipStatus();
         return status.state() == State.MEMBER
-                ? "no leader within " + timeout.toMillis()
+                ? "this node reached no leader within " + timeout.toMillis()
                         + " ms: a majority of the nodes must be up and reach each other; see heliograph status"
                 : status.note();
     }
@@ -626,6 +626,17 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     }
 
     @Override
+    public List<String> agreeingMembers() {
+        StateComparison states = comparison;
+        return states == null ? List.of() : states.agreeingMembers();
+    }
+
+    @Override
+    public Duration diskWait() {
+        return files.longestWait();
+    }
+
+    @Override
     public long group() {
         return identity.group().number();
     }
@@ -646,7 +657,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         RaftNode opened = node;
         String leader = status().leaderOrNull();
         if (opened == null || leader == null || identity.state() != State.MEMBER) {
-            return CompletableFuture.failedFuture(new IllegalStateException("there is no leader"));
+            return CompletableFuture.failedFuture(new IllegalStateException("this node cannot reach a leader"));
         }
         CompletableFuture<Long> index = leader.equals(settings.self())
                 ? onLeader.apply(opened)

@@ -67,6 +67,7 @@ class StateMismatchTest {
         for (String id : List.of(follower, third)) {
             group.logs.get(id).compareState().join();
             assertThat(group.logs.get(id).mismatchedMembers()).containsExactly(leader);
+            assertThat(group.logs.get(id).agreeingMembers()).containsExactly(id.equals(third) ? follower : third);
         }
 
         group.wipe(leader);

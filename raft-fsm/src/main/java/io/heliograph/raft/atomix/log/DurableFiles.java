@@ -3,6 +3,7 @@ package io.heliograph.raft.atomix.log;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /** The files of a node's Raft directory. Methods that change a file name or replace a file are durable on return. */
@@ -24,6 +25,11 @@ public interface DurableFiles {
 
     /** Returns the path of a file, for messages. */
     Path path(String name);
+
+    /** How long the oldest unfinished write or fsync has taken; zero if there is none. Any thread may call it. */
+    default Duration longestWait() {
+        return Duration.ZERO;
+    }
 
     /** A file that is written in place. A write is durable only after {@link #force}. */
     interface OpenFile extends Closeable {

@@ -8,6 +8,9 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** {@link DurableFiles} on a real disk. */
@@ -16,7 +19,14 @@ public final class RaftDirectory implements DurableFiles {
     /** A file grows by this many bytes at once. An fsync is faster if it does not have to store a new length. */
     private static final int GROWTH_BYTES = 1024 * 1024;
 
+    private interface DiskCall {
+        void run() throws IOException;
+    }
+
     private final Path directory;
+
+    /** When each thread that waits for the disk began its call, as {@link System#nanoTime}. */
+    private final Map<Thread, Long> waitingSince = new ConcurrentHashMap<>();
 
     private RaftDirectory(Path directory) {
         this.directory = directory;
@@ -47,10 +57,11 @@ public final class RaftDirectory implements DurableFiles {
         try (FileChannel channel = FileChannel.open(
                 created, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.TRUNCATE_EXISTING)) {
             writeFully(channel, 0, ByteBuffer.wrap(content));
-            channel.force(true);
+            timed(() -> channel.force(true));
         }
-        Files.move(created, path(name), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        forceDirectory(directory);
+        timed(() ->
+                Files.move(created, path(name), StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING));
+        timed(() -> forceDirectory(directory));
     }
 
     @Override
@@ -71,7 +82,7 @@ public final class RaftDirectory implements DurableFiles {
 
             @Override
             public void force() throws IOException {
-                channel.force(false);
+                timed(() -> channel.force(false));
             }
 
             @Override
@@ -86,11 +97,29 @@ public final class RaftDirectory implements DurableFiles {
         return directory.resolve(name);
     }
 
-    private static void writeFully(FileChannel channel, long position, ByteBuffer bytes) throws IOException {
-        long offset = position;
-        while (bytes.hasRemaining()) {
-            offset += channel.write(bytes, offset);
+    @Override
+    public Duration longestWait() {
+        long now = System.nanoTime();
+        return Duration.ofNanos(
+                waitingSince.values().stream().mapToLong(since -> now - since).reduce(0, Math::max));
+    }
+
+    private void timed(DiskCall call) throws IOException {
+        waitingSince.put(Thread.currentThread(), System.nanoTime());
+        try {
+            call.run();
+        } finally {
+            waitingSince.remove(Thread.currentThread());
         }
+    }
+
+    private void writeFully(FileChannel channel, long position, ByteBuffer bytes) throws IOException {
+        timed(() -> {
+            long offset = position;
+            while (bytes.hasRemaining()) {
+                offset += channel.write(bytes, offset);
+            }
+        });
     }
 
     /** Fsyncs a directory. New and renamed files survive a power loss only after that. */

@@ -199,7 +199,7 @@ public final class JoinProcedure {
                                         + refusals.values().stream()
                                                 .filter(refusal -> !refusal.contains(NOT_LEADING))
                                                 .findFirst()
-                                                .orElse("there is no leader"));
+                                                .orElse("this node cannot reach a leader"));
                             }
                         },
                         thread);

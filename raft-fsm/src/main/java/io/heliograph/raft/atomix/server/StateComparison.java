@@ -57,6 +57,9 @@ public final class StateComparison {
         }
     }
 
+    /** The first and the newest index at which the state of a member was seen to differ. */
+    private record Mismatch(long first, long newest) {}
+
     private final String self;
     private final String subject;
     private final MemberMessaging network;
@@ -64,8 +67,10 @@ public final class StateComparison {
     private final RaftNode node;
     private final DurableFiles files;
     private final FailStop failStop;
-    /** By member, the newest index at which its state was seen to differ. */
-    private final Map<String, Long> mismatches = new ConcurrentHashMap<>();
+    private final Map<String, Mismatch> mismatches = new ConcurrentHashMap<>();
+
+    /** By member, the newest index at which its state was seen to be equal. */
+    private final Map<String, Long> matches = new ConcurrentHashMap<>();
 
     public StateComparison(
             String self,
@@ -110,6 +115,15 @@ public final class StateComparison {
         return mismatches.keySet().stream().sorted().toList();
     }
 
+    /** See {@link io.heliograph.raft.ReplicatedLog#agreeingMembers}. */
+    public List<String> agreeingMembers() {
+        long since = mismatches.values().stream().mapToLong(Mismatch::first).reduce(0, Math::max);
+        return matches.entrySet().stream()
+                .filter(match -> match.getValue() >= since && !mismatches.containsKey(match.getKey()))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
     private CompletableFuture<Digests> ownDigests() {
         return node.digests().thenApply(byIndex -> new Digests(self, byIndex));
     }
@@ -117,6 +131,7 @@ public final class StateComparison {
     private CompletableFuture<Void> compareWithMembers(Digests own) {
         Map<String, GroupMember> members = node.latestMembers().members();
         mismatches.keySet().retainAll(members.keySet());
+        matches.keySet().retainAll(members.keySet());
         List<String> voters = members.values().stream()
                 .filter(GroupMember::voting)
                 .map(GroupMember::id)
@@ -153,17 +168,20 @@ public final class StateComparison {
     /** The newest index that both have decides. Equal states from before a known mismatch do not end it. */
     private void updateMismatch(Digests own, Digests other) {
         String member = other.member();
-        own.byIndex().tailMap(mismatches.getOrDefault(member, 0L), true).descendingKeySet().stream()
+        Mismatch known = mismatches.get(member);
+        own.byIndex().tailMap(known == null ? 0 : known.newest(), true).descendingKeySet().stream()
                 .filter(other.byIndex()::containsKey)
                 .findFirst()
                 .ifPresent(index -> {
                     String mine = own.byIndex().get(index);
                     String theirs = other.byIndex().get(index);
                     if (Objects.equals(mine, theirs)) {
+                        matches.put(member, index);
                         if (mismatches.remove(member) != null) {
                             LOG.info("State mismatch with {} resolved: both nodes have {}", member, mine);
                         }
-                    } else if (mismatches.put(member, index) == null) {
+                    } else if (mismatches.put(member, new Mismatch(known == null ? index : known.first(), index))
+                            == null) {
                         LOG.error("State mismatch with {}: it has {}, and this node has {}", member, theirs, mine);
                     }
                 });

@@ -89,7 +89,7 @@ case "$suite" in
     unit_tags='((ha & !ci) | slow) & !quick'
     ;;
   raft) servers=(consul zookeeper mariadb postgresql openssl) ;;
-  stores) servers=(consul zookeeper etcd kubernetes mariadb postgresql pgbouncer mysql-9 openssl) ;;
+  stores) servers=(consul zookeeper etcd kubernetes mariadb postgresql pgbouncer mysql-9 openssl cc) ;;
   interfaces)
     servers=(consul consul-template mariadb postgresql haproxy pgbouncer chromium prometheus kubernetes openssl curl jq etcd patroni repmgr)
     integration_tags='!(quick | ci | ha | raft | stores)'

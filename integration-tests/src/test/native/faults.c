@@ -44,10 +44,11 @@ __attribute__((constructor)) static void map_faults(void) {
     real;                                           \
   })
 
+/* Waits in steps, so that a call which hangs ends with the fault. */
 static void wait_for_disk(void) {
-  int64_t millis = faults[FSYNC_MILLIS];
-  struct timespec time = {millis / 1000, millis % 1000 * 1000000};
-  if (millis > 0) {
+  enum { STEP_MILLIS = 100 };
+  for (int64_t waited = 0, left; (left = faults[FSYNC_MILLIS] - waited) > 0; waited += STEP_MILLIS) {
+    struct timespec time = {0, (left < STEP_MILLIS ? left : STEP_MILLIS) * 1000000};
     nanosleep(&time, NULL);
   }
 }

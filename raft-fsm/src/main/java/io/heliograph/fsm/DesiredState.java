@@ -77,7 +77,7 @@ public final class DesiredState {
     }
 
     /** Returns the alias in the head of a master or of a replica list. */
-    static String aliasIn(String head) {
+    public static String aliasIn(String head) {
         return head.substring(head.lastIndexOf('/') + 1);
     }
 

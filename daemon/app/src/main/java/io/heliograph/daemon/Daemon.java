@@ -18,6 +18,7 @@ import io.heliograph.daemon.db.client.DatabaseProbe;
 import io.heliograph.daemon.delivery.CatchUpBarrier;
 import io.heliograph.daemon.delivery.Delivery;
 import io.heliograph.daemon.delivery.DeliveryCheck;
+import io.heliograph.daemon.delivery.DisputedMasters;
 import io.heliograph.daemon.delivery.NewerMasters;
 import io.heliograph.daemon.delivery.StoreEpochs;
 import io.heliograph.daemon.delivery.StoreRecorder;
@@ -35,6 +36,7 @@ import io.heliograph.daemon.masters.AddressResolver;
 import io.heliograph.daemon.masters.FormatUpgrade;
 import io.heliograph.daemon.masters.GroupClock;
 import io.heliograph.daemon.masters.PeriodicTask;
+import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.metrics.Metrics;
 import io.heliograph.daemon.node.Bootstrap;
@@ -255,7 +257,11 @@ public final class Daemon implements AutoCloseable {
             parts.add(new PeriodicTask("notifier", Notifier.PAUSE, () -> notifier.round(health::cached, writes)))
                     .start();
         }
-        parts.add(new CatchUpBarrier(log, machine::state, delivery)).start();
+        DisputedMasters disputes =
+                new DisputedMasters(log, machine::state, delivery, alias -> isDecided(writes.submitAlias(alias)));
+        parts.add(PeriodicTask.start("disputed-masters", DisputedMasters.PAUSE, disputes::round));
+        parts.add(new CatchUpBarrier(log, machine::state, delivery, disputes::compareNow))
+                .start();
         LOG.info(
                 "Node {} of group {} started: http {}, raft {}, data {}",
                 configuration.node().id(),
@@ -264,6 +270,10 @@ public final class Daemon implements AutoCloseable {
                 configuration.raft().listen(),
                 configuration.node().dataDir());
         return new Daemon(node, server, parts);
+    }
+
+    private static boolean isDecided(WriteOutcome outcome) {
+        return outcome instanceof WriteOutcome.Committed || outcome instanceof WriteOutcome.Refused;
     }
 
     private static Map<Hook, Path> hookPrograms(Configuration.Hooks hooks) {

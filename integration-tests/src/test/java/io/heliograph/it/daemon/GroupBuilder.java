@@ -21,6 +21,7 @@ public final class GroupBuilder {
     private boolean relays;
     private Duration roundTrip = Duration.ZERO;
     private Map<String, String> environment = Map.of();
+    private final Map<String, Map<String, String>> ownEnvironments = new LinkedHashMap<>();
     private Map<String, Object> topology = Map.of();
     private Map<String, Object> hooks = Map.of();
     private @Nullable Certificates certificates;
@@ -78,6 +79,12 @@ public final class GroupBuilder {
     /** Adds variables to the environment of every node's process. */
     public GroupBuilder environment(Map<String, String> variables) {
         environment = variables;
+        return this;
+    }
+
+    /** Gives one node these variables instead of those of {@link #environment}. */
+    public GroupBuilder environmentFor(String id, Map<String, String> variables) {
+        ownEnvironments.put(id, Map.copyOf(variables));
         return this;
     }
 
@@ -168,7 +175,7 @@ public final class GroupBuilder {
                 files.config(),
                 files.data(),
                 credentials,
-                environment);
+                ownEnvironments.getOrDefault(id, environment));
     }
 
     private Map<String, Object> configuration(String id, Ports own, Map<String, Ports> members, NodeFiles files) {

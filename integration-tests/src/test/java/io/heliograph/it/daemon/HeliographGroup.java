@@ -191,6 +191,11 @@ public final class HeliographGroup implements AutoCloseable {
         links.onLinksOf(id, TcpRelay::heal);
     }
 
+    /** Lets the others connect to this node again, but not the reverse, like a one-way firewall. */
+    public void healTowards(String id) {
+        links.onLinksTo(id, TcpRelay::heal);
+    }
+
     /** Ends every cut, freeze and hang. */
     public void healAll() {
         links.onAll(TcpRelay::heal);

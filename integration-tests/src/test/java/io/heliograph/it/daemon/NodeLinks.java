@@ -42,6 +42,10 @@ final class NodeLinks implements AutoCloseable {
         each(link -> link.from().equals(node) || link.to().equals(node), action);
     }
 
+    void onLinksTo(String node, Consumer<TcpRelay> action) {
+        each(link -> link.to().equals(node), action);
+    }
+
     void onLinkBetween(String one, String other, Consumer<TcpRelay> action) {
         each(
                 link -> (link.from().equals(one) && link.to().equals(other))

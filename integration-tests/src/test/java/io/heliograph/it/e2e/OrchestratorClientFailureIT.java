@@ -192,10 +192,12 @@ class OrchestratorClientFailureIT {
                 () -> expectBothFail(single, 3, "not leader", SUBMIT, "-alias", "orders"),
                 () -> expectBothFail(single, 1, "unhealthy", "raft-health"),
                 () -> expectFailure(single.script("raft-leader"), 1, left.httpUri() + "/api is not the leader"),
-                () -> expectFailure(single.command("raft-leader"), 3, "heliograph: .*no leader.*"),
-                () -> expectFailure(single.command("raft-leader-hostname"), 3, "heliograph: .*no leader.*"),
+                () -> expectFailure(single.command("raft-leader"), 3, "heliograph: .*cannot reach a leader.*"),
+                () -> expectFailure(single.command("raft-leader-hostname"), 3, "heliograph: .*cannot reach a leader.*"),
                 () -> expectFailure(
-                        single.command("raft-elect-leader", "-hostname", "dc1"), 1, "heliograph: .*no leader.*"),
+                        single.command("raft-elect-leader", "-hostname", "dc1"),
+                        1,
+                        "heliograph: .*cannot reach a leader.*"),
                 () -> expectBothFail(single, 1, UNKNOWN_CLUSTER, SUBMIT, "-alias", "nosuch"));
         expectBoth(single, "127.0.0.31:3306,orders\n127.0.0.32:3307,users\n", "clusters-alias");
         expectBoth(single, "127.0.0.31:3306\n127.0.0.32:3307\n", "all-clusters-masters");

@@ -299,7 +299,7 @@ class PageIT {
 
             node.kill9();
             node.start();
-            page.awaitText("#headline", "has no quorum");
+            page.awaitText("#headline", "cannot reach a leader");
             page.press("Nodes");
             page.awaitText("main", "catching up", "does not respond");
         } finally {

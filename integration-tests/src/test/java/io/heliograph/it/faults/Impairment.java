@@ -43,7 +43,7 @@ public final class Impairment {
                 directory.resolve("faults").toString());
     }
 
-    void slowDisk(Duration fsync) {
+    public void slowDisk(Duration fsync) {
         set(fsync.toMillis(), 0, 0);
     }
 
@@ -55,7 +55,7 @@ public final class Impairment {
         set(0, 0, ahead.toSeconds());
     }
 
-    void end() {
+    public void end() {
         set(0, 0, 0);
     }
 

@@ -42,7 +42,6 @@ final class ClusterCommand {
         @Override
         public Integer call() {
             JsonNode clusters = api().get("/v1/clusters?waiting=true" + (consistent ? "&consistent=true" : ""));
-
             return print(clusters, () -> {
                 Table table = new Table(
                         List.of("ALIAS", "MASTER", "REVISION", "AUTO-FAILOVER", "READINESS", "STATE", "CONDITION"),

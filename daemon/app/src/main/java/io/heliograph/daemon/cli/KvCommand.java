@@ -47,7 +47,6 @@ final class KvCommand {
         @Override
         public Integer call() {
             JsonNode entry = api().get(path(key) + (consistent ? "?consistent=true" : ""));
-
             return print(entry, () -> {
                 String value = entry.path("value").asText();
                 out().println(console().environment().outIsTerminal() ? SafeText.lines(value) : value);

@@ -20,7 +20,9 @@ final class LeaderCommand extends ClientCommand {
         JsonNode node = api().get("/v1/node", LeaderCommand::hasLeader);
         JsonNode leader = node.path("leader");
         if (!hasLeader(node)) {
-            throw new CliException(ExitCodes.NOT_REACHABLE, "there is no leader");
+            throw new CliException(
+                    ExitCodes.NOT_REACHABLE,
+                    node.path("id").asText("the node") + " cannot reach a leader; see heliograph status");
         }
         return print(
                 leader, leader.path("id").asText() + " " + leader.path("http").asText());

@@ -173,7 +173,7 @@ record OrchestratorCommands(Main options) {
             api.call("POST", "/v1/leader", ApiClient.object().put("to", id));
         } catch (CliException e) {
             throw isUnavailable(e)
-                    ? new CliException(ExitCodes.REFUSED, "Cannot yield: there is no leader", e.response())
+                    ? new CliException(ExitCodes.REFUSED, "Cannot yield: the node cannot reach a leader", e.response())
                     : e;
         }
         return ok("Asynchronously yielded by hint " + hint, TextNode.valueOf(hint));
@@ -226,7 +226,7 @@ record OrchestratorCommands(Main options) {
     private JsonNode readLeader(String path, Predicate<JsonNode> hasLeader) {
         JsonNode response = api().get(API + path, hasLeader);
         if (!hasLeader.test(response)) {
-            throw new CliException(ExitCodes.NOT_REACHABLE, "there is no leader");
+            throw new CliException(ExitCodes.NOT_REACHABLE, "the node cannot reach a leader; see heliograph status");
         }
         return response;
     }

@@ -91,7 +91,7 @@ final class StatusCommand extends ClientCommand {
             printNodes(nodes);
             printStores(nodes);
         }
-        return hasLeader(nodes) ? ExitCodes.DONE : ExitCodes.NOT_REACHABLE;
+        return hasLeader(nodes) || followsSilentLeader(nodes) ? ExitCodes.DONE : ExitCodes.NOT_REACHABLE;
     }
 
     private void printProblems(JsonNode status, ApiClient api) {
@@ -116,6 +116,15 @@ final class StatusCommand extends ClientCommand {
         return nodes.valueStream()
                 .anyMatch(node -> node.path("role").asText().equals("leader")
                         && node.path("hasQuorum").asBoolean());
+    }
+
+    /** Behind a one-way firewall, a node hears a leader that it cannot query. */
+    private static boolean followsSilentLeader(JsonNode nodes) {
+        return nodes.valueStream()
+                .filter(node -> node.path("hasQuorum").asBoolean())
+                .anyMatch(node -> nodes.valueStream()
+                        .anyMatch(leader -> !leader.path("reachable").asBoolean()
+                                && leader.path("id").equals(node.at("/leader/id"))));
     }
 
     private void printNodes(JsonNode nodes) {

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param status null if it is not monitored
  * @param named one for each data centre; empty until the nodes have been queried
  * @param rejected see {@link Tenure#rejected}
+ * @param hold why a node does not deliver it; null if all do
  */
 public record ClusterReport(
         String alias,
@@ -43,11 +44,16 @@ public record ClusterReport(
         boolean isAutomatic,
         @Nullable ClusterStatus status,
         List<NamedMaster> named,
-        Tenure.@Nullable RejectedPublish rejected) {
+        Tenure.@Nullable RejectedPublish rejected,
+        @Nullable ActiveCondition hold) {
 
     private static final String WITHDRAWN = "its master is withdrawn, and no master has been published since";
 
-    static ClusterReport of(RegisteredCluster cluster, LiveController controller, List<NamedMaster> named) {
+    static ClusterReport of(
+            RegisteredCluster cluster,
+            LiveController controller,
+            List<NamedMaster> named,
+            @Nullable ActiveCondition hold) {
         return new ClusterReport(
                 cluster.alias(),
                 cluster.master(),
@@ -56,7 +62,8 @@ public record ClusterReport(
                 cluster.policy().isAutomatic(),
                 controller.status(cluster.alias()).orElse(null),
                 named,
-                cluster.tenure().rejected());
+                cluster.tenure().rejected(),
+                hold);
     }
 
     /** The worst first. A warning that follows from the fault of a server is a consequence of that fault. */
@@ -108,6 +115,9 @@ public record ClusterReport(
                     .withImpact(Impact.NO_MASTER_FOUND));
         }
         oldMasters().forEach(old -> all.add(old.condition(alias, master.address())));
+        if (hold != null) {
+            all.add(hold);
+        }
         if (rejected != null) {
             all.add(conditionOf(rejected));
         }

@@ -9,8 +9,11 @@ import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.ReadinessText;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -27,18 +30,19 @@ public record Health(List<NodeHealth> nodes, List<ClusterReport> clusters, List<
         List<Problem> problems = new ArrayList<>();
         clusters.forEach(cluster -> problems.addAll(cluster.problems()));
         nodes.forEach(node -> problems.addAll(node.problems()));
+        nodes.forEach(node -> foldNodeFault(node, nodes, problems));
         for (NodeHealth node : nodes) {
-            if (node.status() instanceof MemberStatus.Unreachable silent) {
+            if (node.status() instanceof MemberStatus.Unreachable silent && !isFollowed(node, nodes)) {
                 foldDataCentre(silent, nodes, clusters, problems);
             }
         }
-        if (!nodes.isEmpty() && nodes.stream().noneMatch(NodeHealth::isLeader)) {
-            foldLostQuorum(problems);
+        if (!nodes.isEmpty() && nodes.stream().noneMatch(node -> node.isLeader() || isFollowed(node, nodes))) {
+            foldLostQuorum(nodes, problems);
         }
         StaleDataCentre.fold(nodes, clusters, problems);
         problems.addAll(differingSettings(nodes));
         foldFailoverLimit(clusters, problems);
-        StateMismatch.fold(problems);
+        StateMismatch.fold(nodes, problems);
         problems.sort(Problem.WORST_FIRST);
         return new Health(nodes, clusters, List.copyOf(problems));
     }
@@ -55,10 +59,54 @@ public record Health(List<NodeHealth> nodes, List<ClusterReport> clusters, List<
         long unmonitored =
                 clusters.stream().filter(cluster -> cluster.status() == null).count();
         long ready = clusters.stream().filter(ClusterReport::isAutomatic).count();
-        return "All is well: " + (nodes.size() == 1 ? "1 data centre has " : nodes.size() + " data centres agree on ")
-                + clusters.size() + (clusters.size() == 1 ? " master" : " masters")
+        Set<String> withStore = nodes.stream()
+                .flatMap(node -> node.externalStores().stream())
+                .map(store -> NamedMasters.dataCentreOf(store, nodes))
+                .collect(Collectors.toSet());
+        Set<String> others = nodes.stream()
+                .map(NodeHealth::dataCentre)
+                .filter(name -> !withStore.contains(name))
+                .collect(Collectors.toCollection(TreeSet::new));
+        int counted = withStore.isEmpty() ? others.size() : withStore.size();
+        String uncounted = withStore.isEmpty() || others.isEmpty()
+                ? ""
+                : "; " + String.join(", ", others) + (others.size() == 1 ? " has no store" : " have no store");
+        return "All is well: " + (counted == 1 ? "1 data centre has " : counted + " data centres agree on ")
+                + clusters.size() + (clusters.size() == 1 ? " master" : " masters") + uncounted
                 + (ready > 0 ? "; " + ready + " ready for automatic failover" : "")
                 + (unmonitored > 0 && unmonitored < clusters.size() ? "; " + unmonitored + " not monitored" : "");
+    }
+
+    /** Whether a node does not respond to this one, although a node hears it as its leader. */
+    private static boolean isFollowed(NodeHealth node, List<NodeHealth> nodes) {
+        return node.status() instanceof MemberStatus.Unreachable
+                && nodes.stream().anyMatch(each -> each.follows(node));
+    }
+
+    /**
+     * A hung disk and a one-way connection explain why the node does not start, and why its stores lag. The connection
+     * also explains why the leader seems to be down.
+     */
+    private static void foldNodeFault(NodeHealth node, List<NodeHealth> nodes, List<Problem> problems) {
+        for (ActiveCondition fault : node.ownConditions()) {
+            boolean isOneWay = fault.kind() == Condition.LEADER_UNREACHABLE;
+            Problem cause = new Problem(Subject.node(node.id()), fault);
+            if ((isOneWay || fault.kind() == Condition.DISK_STALLED) && problems.remove(cause)) {
+                Set<Subject> leaders = nodes.stream()
+                        .filter(other ->
+                                isOneWay && node.follows(other) && other.status() instanceof MemberStatus.Unreachable)
+                        .map(other -> Subject.node(other.id()))
+                        .collect(Collectors.toSet());
+                Predicate<Problem> follows = each -> each.subject().type() == Subject.Type.NODE
+                        && (each.subject().name().equals(node.id()) || leaders.contains(each.subject()))
+                        && (each.is(Condition.NODE_DOWN) || each.is(Condition.STORE_BEHIND));
+                Impact worst = problems.stream()
+                        .filter(follows)
+                        .map(each -> each.condition().impact())
+                        .reduce(fault.impact(), BinaryOperator.minBy(Comparator.<Impact>naturalOrder()));
+                problems.add(new Problem(cause.subject(), fault.withImpact(worst)).absorb(problems, follows));
+            }
+        }
     }
 
     /**
@@ -112,10 +160,22 @@ public record Health(List<NodeHealth> nodes, List<ClusterReport> clusters, List<
                 || (store.standbyFor() != null && store.standbyFor().startsWith(node.id() + "/"));
     }
 
-    private static void foldLostQuorum(List<Problem> problems) {
+    private static void foldLostQuorum(List<NodeHealth> nodes, List<Problem> problems) {
+        List<String> responding = nodes.stream()
+                .filter(node -> node.status() instanceof MemberStatus.Node)
+                .map(NodeHealth::id)
+                .toList();
+        // that a running node hears no leader is the problem itself, and no consequence
+        nodes.stream()
+                .filter(NodeHealth::isInService)
+                .forEach(node -> problems.removeIf(
+                        each -> each.is(Condition.NODE_DOWN) && each.subject().equals(Subject.node(node.id()))));
         ActiveCondition lost = ActiveCondition.of(
                         Condition.NO_QUORUM,
-                        "no node is the leader, so no master can be changed",
+                        2 * responding.size() > nodes.size()
+                                ? "no node that responds is the leader, so no master can be changed"
+                                : String.join(", ", responding)
+                                        + " cannot reach a leader, but the nodes that do not respond may have one",
                         Remedy.of(
                                 "Start nodes, or repair the network, until more than half of them reach each other. If only this node is cut off, ask another one."))
                 .withImpact(Impact.NO_NEW_MASTERS);

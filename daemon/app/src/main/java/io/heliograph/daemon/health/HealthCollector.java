@@ -4,9 +4,11 @@ import io.heliograph.command.Command;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.KnownStore;
 import io.heliograph.daemon.condition.ActiveCondition;
+import io.heliograph.daemon.condition.Impact;
 import io.heliograph.daemon.config.Configuration;
 import io.heliograph.daemon.config.Version;
 import io.heliograph.daemon.delivery.Delivery;
+import io.heliograph.daemon.delivery.Hold;
 import io.heliograph.daemon.delivery.StoreRecorder;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.group.GroupQuery;
@@ -32,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
@@ -74,16 +77,23 @@ public final class HealthCollector {
             List<ActiveCondition> conditions,
             NodeHealth.Backlogs backlogs,
             List<String> leaderSettings,
-            List<KnownStore> stores) {}
+            List<KnownStore> stores,
+            List<Hold> holds) {}
 
-    /** The result of one query to all members. */
-    private record Survey(long startedNanos, List<NodeHealth> nodes, NamedMasters masters) {}
+    /**
+     * The result of one query to all members.
+     *
+     * @param holds see {@link StateMismatch#ofHolds}
+     */
+    private record Survey(
+            long startedNanos, List<NodeHealth> nodes, NamedMasters masters, Map<String, ActiveCondition> holds) {}
 
     private static final QueryFormat<Request, Response> NODE_QUERY = new QueryFormat<>(
             "node", QueriesProto.NodeRequest.getDefaultInstance(), QueriesProto.NodeResponse.getDefaultInstance()) {};
 
     private final Sources node;
     private final LiveController controller;
+    private final LogProgress progress;
     private final GroupQuery<Request, Response> query;
 
     /** What this node had applied at each recent query, by the monotonic clock; guarded by this. */
@@ -92,13 +102,22 @@ public final class HealthCollector {
     private volatile Survey latest = new Survey(
             System.nanoTime(),
             List.of(),
-            new NamedMasters(List.of(), new NamedMasters.Cutoff(0, Revision.NONE, Revision.NONE)));
+            new NamedMasters(List.of(), new NamedMasters.Cutoff(0, Revision.NONE, Revision.NONE, true)),
+            Map.of());
 
     public HealthCollector(Sources node, LiveController controller) {
         this.node = node;
         this.controller = controller;
+        this.progress = new LogProgress(node.log(), node.configuration().raft().electionTimeout(), node.caughtUp());
         this.query = new GroupQuery<>(
                 node.log(), NODE_QUERY, request -> CompletableFuture.completedFuture(respond(request)));
+    }
+
+    /** The time after which this node may have missed changes; empty if it is current. Does not block. */
+    public Optional<Instant> behindSince() {
+        return progress.isCurrent()
+                ? Optional.empty()
+                : Optional.of(asOf(node.log().status()));
     }
 
     /** Queries all members, and compares their states meanwhile. Never fails, and completes within two seconds. */
@@ -128,7 +147,10 @@ public final class HealthCollector {
 
     private ClusterReport report(RegisteredCluster cluster, Survey survey) {
         return ClusterReport.of(
-                cluster, controller, survey.masters.of(cluster, node.machine().state()));
+                cluster,
+                controller,
+                survey.masters.of(cluster, node.machine().state()),
+                survey.holds.get(cluster.alias()));
     }
 
     /** Leaves the clusters out until this node has caught up, because its state may be stale. */
@@ -145,14 +167,20 @@ public final class HealthCollector {
     private CompletableFuture<Survey> survey(Request request, CompletableFuture<?> comparison) {
         long started = System.nanoTime();
         NamedMasters.Cutoff cutoff = advanceCutoff();
+        RaftStatus before = node.log().status();
         // not on the thread of the Raft transport: it takes a while for thousands of clusters
         return query.broadcast(request, TIMEOUT).thenCombineAsync(comparison, (responses, compared) -> {
+            List<Response> received =
+                    responses.values().stream().flatMap(Optional::stream).toList();
+            progress.recordQuery(before, id -> received.stream()
+                    .anyMatch(each -> each.status().id().equals(id)));
+            List<ActiveCondition> own = ownConditions(received);
             List<NodeHealth> nodes = responses.entrySet().stream()
                     .map(each -> each.getValue()
-                            .map(this::healthOf)
+                            .map(response -> healthOf(response, own))
                             .orElseGet(() -> unreachable(each.getKey().id())))
                     .toList();
-            Survey survey = new Survey(started, nodes, new NamedMasters(nodes, cutoff));
+            Survey survey = new Survey(started, nodes, new NamedMasters(nodes, cutoff), StateMismatch.ofHolds(nodes));
             keepIfNewer(survey);
             return survey;
         });
@@ -176,7 +204,8 @@ public final class HealthCollector {
         return new NamedMasters.Cutoff(
                 System.currentTimeMillis() - NamedMasters.GRACE.toMillis(),
                 overdue == null ? Revision.NONE : overdue.getValue(),
-                applied);
+                applied,
+                progress.isCurrent());
     }
 
     private Response respond(Request request) {
@@ -187,10 +216,11 @@ public final class HealthCollector {
                 applied, node.delivery().unconfirmed(state.clusters().all()));
         return new Response(
                 ownStatus(request.omitsDigest ? "" : node.machine().digest()),
-                ownConditions(),
+                ownConditions(List.of()),
                 backlogs,
                 leaderSettings(),
-                node.recorder().current());
+                node.recorder().current(),
+                node.delivery().holds());
     }
 
     private List<String> leaderSettings() {
@@ -219,7 +249,7 @@ public final class HealthCollector {
                 .toList();
     }
 
-    private NodeHealth healthOf(Response response) {
+    private NodeHealth healthOf(Response response, List<ActiveCondition> ownConditions) {
         MemberStatus.Node status = response.status();
         // a node without a quorum cannot record its stores, and a starting node has yet to read their records
         KnownStores recorded = node.machine().state().stores();
@@ -230,7 +260,7 @@ public final class HealthCollector {
         boolean isOwn = status.id().equals(node.configuration().node().id());
         return new NodeHealth(
                 status,
-                isOwn ? ownConditions() : response.conditions(),
+                isOwn ? ownConditions : response.conditions(),
                 stores.all().stream()
                         .filter(store -> store.node().equals(status.id())
                                 || (isOwn
@@ -238,15 +268,32 @@ public final class HealthCollector {
                                         && node.log().member(store.node()).isEmpty()))
                         .toList(),
                 response.backlogs(),
-                response.leaderSettings());
+                response.leaderSettings(),
+                response.holds());
     }
 
-    private List<ActiveCondition> ownConditions() {
-        return Stream.concat(
+    /**
+     * A node that is behind cannot judge its stores by its own state, so it uses what the other stores have confirmed.
+     *
+     * @param responses of the members, if they have been queried
+     */
+    private List<ActiveCondition> ownConditions(List<Response> responses) {
+        Revision applied = node.machine().state().lastRevision();
+        boolean hasMissedMaster = !progress.isCurrent()
+                && responses.stream()
+                        .flatMap(response -> response.stores().stream())
+                        .anyMatch(store -> store.confirmed().isNewerThan(applied));
+        return Stream.of(
                         StateMismatch.of(
                                 node.configuration().node().id(), node.log().mismatchedMembers())
                                 .stream(),
+                        progress.conditions().stream()
+                                .map(each -> hasMissedMaster
+                                        ? each.withFact("it has missed a master that other data centres have")
+                                                .withImpact(Impact.WRONG_MASTER)
+                                        : each),
                         node.conditions().get().stream())
+                .flatMap(each -> each)
                 .toList();
     }
 
@@ -346,6 +393,7 @@ public final class HealthCollector {
                 List.of(),
                 stores,
                 NodeHealth.Backlogs.UNKNOWN,
+                List.of(),
                 List.of());
     }
 }

@@ -33,7 +33,7 @@ public record NamedMaster(
         NONE,
         /** The store has not confirmed the master yet, but that is no sign of an old master. */
         PENDING,
-        /** The node does not respond, and has no external store. */
+        /** A silent node has no external store, the store is ahead of this node, or the cluster is held. */
         UNKNOWN,
         /** See {@link Condition#OLD_MASTER}. */
         OLD

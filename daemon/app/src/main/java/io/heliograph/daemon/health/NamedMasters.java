@@ -2,6 +2,7 @@ package io.heliograph.daemon.health;
 
 import io.heliograph.command.KnownStore;
 import io.heliograph.daemon.config.Configuration;
+import io.heliograph.daemon.delivery.Hold;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.delivery.UnconfirmedMaster;
 import io.heliograph.daemon.delivery.UnconfirmedMaster.Progress;
@@ -23,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,8 +54,9 @@ final class NamedMasters {
      * @param applied what this node had applied by then. Those changes are overdue even if
      *     the proposer's clock was ahead
      * @param appliedAtQuery later changes are never overdue, because the responses can say nothing about them
+     * @param isCurrent whether this node was current. Otherwise it cannot tell what a store that is ahead of it names
      */
-    record Cutoff(long millis, Revision applied, Revision appliedAtQuery) {}
+    record Cutoff(long millis, Revision applied, Revision appliedAtQuery, boolean isCurrent) {}
 
     /**
      * One node's view of one store.
@@ -78,18 +81,20 @@ final class NamedMasters {
 
     private final Cutoff cutoff;
 
+    /** The aliases about whose masters the nodes differ. A revision does not tell which master a store has. */
+    private final Set<String> disputed;
+
     /** The writers of each store, by data centre. */
     private final Map<String, Map<KnownStore.Target, List<Writer>>> writers = new TreeMap<>();
 
     NamedMasters(List<NodeHealth> nodes, Cutoff cutoff) {
         this.cutoff = cutoff;
-        Map<String, String> dataCentres =
-                nodes.stream().collect(Collectors.toMap(NodeHealth::id, NodeHealth::dataCentre));
+        this.disputed = nodes.stream()
+                .flatMap(node -> node.holds().stream())
+                .map(Hold::alias)
+                .collect(Collectors.toSet());
         for (NodeHealth node : nodes) {
-            for (KnownStore store : node.externalStores()) {
-                String location = store.target().location();
-                add(dataCentres.getOrDefault(location, location), node, store);
-            }
+            node.externalStores().forEach(store -> add(dataCentreOf(store, nodes), node, store));
         }
         for (NodeHealth node : nodes) {
             if (!writers.containsKey(node.dataCentre())) {
@@ -99,6 +104,16 @@ final class NamedMasters {
                         new KnownStore(node.id(), node.dataCentre(), Configuration.INTERNAL_STORE, "", null));
             }
         }
+    }
+
+    /** The data centre whose applications read the store, which need not be that of its writer. */
+    static String dataCentreOf(KnownStore store, List<NodeHealth> nodes) {
+        String location = store.target().location();
+        return nodes.stream()
+                .filter(node -> node.id().equals(location))
+                .map(NodeHealth::dataCentre)
+                .findFirst()
+                .orElse(location);
     }
 
     private void add(String dataCentre, NodeHealth node, KnownStore store) {
@@ -177,7 +192,10 @@ final class NamedMasters {
                     || progress == Progress.UNPUBLISHABLE
                     || (state.isBlank(cluster) && !cluster.revision().isNewerThan(held));
 
-            if (status == null && writer.store.name().equals(Configuration.INTERNAL_STORE)) {
+            boolean isAhead = !cutoff.isCurrent && held.isNewerThan(state.lastRevision());
+            if (isAhead
+                    || disputed.contains(cluster.alias())
+                    || (status == null && writer.store.name().equals(Configuration.INTERNAL_STORE))) {
                 return named(State.UNKNOWN, null, Evidence.UNKNOWN, null);
             } else if (master.equals(read) && evidenceOfRead == Evidence.READ) {
                 return named(State.CURRENT, master, evidenceOfRead, null);

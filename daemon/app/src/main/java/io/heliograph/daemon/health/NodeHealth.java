@@ -5,6 +5,7 @@ import io.heliograph.command.Remedy;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.condition.Impact;
+import io.heliograph.daemon.delivery.Hold;
 import io.heliograph.daemon.delivery.StoreStatus;
 import io.heliograph.daemon.delivery.UnconfirmedMaster;
 import io.heliograph.kv.Revision;
@@ -23,13 +24,15 @@ import java.util.stream.Stream;
  * @param externalStores the configured stores, and the missing stores that the log remembers. The node that collects
  *     the reports also lists the stores of nodes that are not members
  * @param leaderSettings the keys of the hooks and notifications that it has set; empty if it does not respond
+ * @param holds the clusters that it does not deliver
  */
 public record NodeHealth(
         MemberStatus status,
         List<ActiveCondition> ownConditions,
         List<KnownStore> externalStores,
         Backlogs backlogs,
-        List<String> leaderSettings) {
+        List<String> leaderSettings,
+        List<Hold> holds) {
 
     /**
      * The masters that a node's stores have not confirmed.
@@ -69,6 +72,14 @@ public record NodeHealth(
 
     boolean isLeader() {
         return status instanceof MemberStatus.Node node && node.role() == RaftRole.LEADER && node.hasQuorum();
+    }
+
+    /** Whether it hears this other node as its leader. */
+    boolean follows(NodeHealth other) {
+        return status instanceof MemberStatus.Node node
+                && node.hasQuorum()
+                && node.leader() != null
+                && node.leader().id().equals(other.id());
     }
 
     /** Whether the state of its stores is known. They report down until their node has caught up. */

@@ -24,6 +24,11 @@ public record Problem(Subject subject, ActiveCondition condition, List<Problem> 
 
     /** One sentence without a full stop, such as {@code orders has no working master}. */
     public String title() {
+        if (is(Condition.NO_QUORUM) && subject.type() == Subject.Type.GROUP) {
+            return "This node cannot reach a leader";
+        } else if (is(Condition.STATE_MISMATCH) && subject.type() == Subject.Type.CLUSTER) {
+            return subject + " is held, because the nodes differ about its master";
+        }
         boolean isStaleCluster = is(Condition.OLD_MASTER) && subject.type() == Subject.Type.CLUSTER;
         return subject
                 + (isStaleCluster ? " has a data centre that " : " ")

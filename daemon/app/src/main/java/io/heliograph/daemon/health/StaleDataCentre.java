@@ -28,6 +28,8 @@ record StaleDataCentre(String name, Map<String, NamedMaster> clusters, List<Prob
     private static final Set<Condition> CAUSES = Set.of(
             Condition.DATA_CENTRE_UNREACHABLE,
             Condition.NODE_DOWN,
+            Condition.DISK_STALLED,
+            Condition.LEADER_UNREACHABLE,
             Condition.STORE_DOWN,
             Condition.STORE_BEHIND,
             Condition.STORE_MISSING);
@@ -64,6 +66,8 @@ record StaleDataCentre(String name, Map<String, NamedMaster> clusters, List<Prob
         clusters.values().forEach(old -> writers.add(Subject.store(old.node(), old.store())));
         List<Problem> causes = problems.stream()
                 .filter(each -> isCause(each) && writers.contains(each.subject()))
+                // the fault of a node explains those of its stores
+                .sorted(Comparator.comparing(each -> !each.subject().store().isEmpty()))
                 .toList();
         problems.removeAll(causes);
 

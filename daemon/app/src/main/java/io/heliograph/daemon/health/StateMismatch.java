@@ -4,7 +4,10 @@ import io.heliograph.command.Remedy;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** Describes nodes whose states differ. Both nodes of a pair report it, because two cannot tell which is right. */
 final class StateMismatch {
@@ -23,16 +26,49 @@ final class StateMismatch {
                 .toList());
     }
 
-    /** Replaces the reports of the nodes by one problem of the group, which names each pair once. */
-    static void fold(List<Problem> problems) {
+    /** By alias, the condition of each cluster that one of the nodes does not deliver. */
+    static Map<String, ActiveCondition> ofHolds(List<NodeHealth> nodes) {
+        Map<String, Map<String, String>> masters = new TreeMap<>();
+        nodes.stream().flatMap(node -> node.holds().stream()).forEach(hold -> masters.computeIfAbsent(
+                        hold.alias(), alias -> new TreeMap<>())
+                .putAll(hold.masters()));
+        Map<String, ActiveCondition> conditions = new TreeMap<>();
+        masters.forEach((alias, byNode) -> conditions.put(alias, ofHold(alias, byNode)));
+        return conditions;
+    }
+
+    private static ActiveCondition ofHold(String alias, Map<String, String> masters) {
+        String views = masters.entrySet().stream()
+                .map(each -> each.getKey() + " has " + (each.getValue().isEmpty() ? "none" : each.getValue()))
+                .collect(Collectors.joining(", "));
+        String commands = masters.values().stream()
+                .filter(master -> !master.isEmpty())
+                .distinct()
+                .map(master -> "`heliograph publish " + alias + " " + master
+                        + (masters.containsValue("") ? " --register`" : "`"))
+                .collect(Collectors.joining(" or "));
+        return ActiveCondition.of(
+                        Condition.STATE_MISMATCH,
+                        "the nodes differ about the master of " + alias + ": " + views,
+                        Remedy.of("Find out which server is the master. Then end the hold with " + commands + "."))
+                .withFact("a node that has no majority for its master leaves the keys as they are");
+    }
+
+    /**
+     * Replaces the reports by one problem for each held cluster, even if this node does not know it, and one of the
+     * group, which names each pair of nodes once.
+     */
+    static void fold(List<NodeHealth> nodes, List<Problem> problems) {
         List<String> facts = problems.stream()
-                .filter(each -> each.is(Condition.STATE_MISMATCH))
+                .filter(each ->
+                        each.is(Condition.STATE_MISMATCH) && each.subject().type() == Subject.Type.NODE)
                 .flatMap(each -> each.condition().facts().stream())
                 .distinct()
                 .sorted()
                 .toList();
         problems.removeIf(each -> each.is(Condition.STATE_MISMATCH));
         condition(facts).ifPresent(found -> problems.add(0, new Problem(Subject.GROUP, found)));
+        ofHolds(nodes).forEach((alias, hold) -> problems.add(new Problem(Subject.cluster(alias), hold)));
     }
 
     private static Optional<ActiveCondition> condition(List<String> facts) {

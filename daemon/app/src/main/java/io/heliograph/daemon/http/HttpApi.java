@@ -53,6 +53,7 @@ import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.daemon.metrics.Metrics;
 import java.time.InstantSource;
+import java.util.Map;
 import java.util.function.Supplier;
 
 /** Registers the handlers of all HTTP paths. */
@@ -97,6 +98,9 @@ public final class HttpApi {
         ClusterSetup setup = new ClusterSetup(node.id(), node::state, controller, service, names);
         Declarations declarations = new Declarations(node.id(), node::state, controller, service, setup);
         Router router = new Router();
+        router.setCommonHeaders(() -> health.behindSince()
+                .map(since -> Map.of("Heliograph-Behind", since.toString()))
+                .orElse(Map.of()));
 
         StatusApi status = new StatusApi(health);
         status.addTo(router);

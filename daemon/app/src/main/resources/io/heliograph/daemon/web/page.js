@@ -87,9 +87,9 @@ function content() {
     return html`${warning ?? nothing} ${problem && headerData ? headline(headerData.overview) : nothing}
       <h1 class="soft">${problem ? route.title : "Loading…"}</h1>`;
   }
-  const { quorum, asOf } = data.overview;
+  const { quorum, current, asOf } = data.overview;
   return html`${warning ?? nothing}
-  ${quorum ? nothing : html`<p id="no-quorum" class="banner critical" role="alert"><span>${mark("critical")} This node has no quorum, and shows the state as of ${time(asOf)}. Try another node.</span></p>`}
+  ${current ? nothing : html`<p id="no-quorum" class="banner critical" role="alert"><span>${mark("critical")} This node ${quorum ? "is behind the leader" : "cannot reach a leader"}, and shows the state as of ${time(asOf)}. Try another node.</span></p>`}
   ${route.view(data)}`;
 }
 

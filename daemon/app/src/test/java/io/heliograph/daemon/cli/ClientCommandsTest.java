@@ -145,9 +145,9 @@ class ClientCommandsTest {
         server.respond(200, "{\"leader\":{\"id\":\"dc2\",\"http\":\"http://h:3000\"},\"hasQuorum\":true}");
         Run.at(server, "leader").expectDone("dc2 http://h:3000");
         server.respond(200, "{\"leader\":null,\"hasQuorum\":false}");
-        Run.at(server, "leader").expectFailure(3, "there is no leader");
+        Run.at(server, "leader").expectFailure(3, "cannot reach a leader");
         server.respond(200, "{\"leader\":{\"id\":\"dc2\",\"http\":\"http://h:3000\"},\"hasQuorum\":false}");
-        Run.at(server, "leader").expectFailure(3, "there is no leader");
+        Run.at(server, "leader").expectFailure(3, "cannot reach a leader");
     }
 
     @Test

@@ -92,9 +92,9 @@ class OrchestratorCommandsTest {
                 "-c raft-leader-hostname",
                 "x");
         server.respond(200, "\"\"");
-        Run.at(server, "-c", "raft-leader").expectFailure(3, "there is no leader");
+        Run.at(server, "-c", "raft-leader").expectFailure(3, "cannot reach a leader");
         server.respond(200, "{\"Details\":{\"ActiveNode\":{\"Hostname\":\"\"}}}");
-        Run.at(server, "-c", "raft-leader-hostname").expectFailure(3, "there is no leader");
+        Run.at(server, "-c", "raft-leader-hostname").expectFailure(3, "cannot reach a leader");
         server.respond(500, "{\"Code\":\"ERROR\",\"Message\":\"unhealthy\",\"Details\":null}");
         Run.at(server, "-c", "raft-health").expectFailure(1, "unhealthy");
     }

@@ -69,7 +69,7 @@ class SeveralNodesTest {
         run("submit").expectFailure(3, "no leader");
         first.respond(200, CUT_OFF);
         second.respond(200, CUT_OFF);
-        run("leader").expectFailure(3, "there is no leader");
+        run("leader").expectFailure(3, "cannot reach a leader");
         assertThat(second.requests).hasSize(2);
     }
 

@@ -46,7 +46,7 @@ class HealthTest {
 
     private void addUnmonitored(String ipv4, boolean isWithdrawn) {
         clusters.add(new ClusterReport(
-                "users", new Master(DB1, ipv4, ""), Map.of(), isWithdrawn, false, null, List.of(), null));
+                "users", new Master(DB1, ipv4, ""), Map.of(), isWithdrawn, false, null, List.of(), null, null));
     }
 
     private static Readiness blockedBy(Blocker.Kind kind) {
@@ -265,6 +265,7 @@ class HealthTest {
                         List.of(),
                         List.of(),
                         NodeHealth.Backlogs.UNKNOWN,
-                        List.of("hooks.fence")));
+                        List.of("hooks.fence"),
+                        List.of()));
     }
 }

@@ -41,6 +41,7 @@ public final class Reports {
                 status.readiness() != null,
                 status,
                 List.of(named),
+                null,
                 null);
     }
 
@@ -84,7 +85,7 @@ public final class Reports {
     }
 
     static NodeHealth of(MemberStatus status, List<ActiveCondition> conditions) {
-        return new NodeHealth(status, conditions, List.of(), NodeHealth.Backlogs.UNKNOWN, List.of());
+        return new NodeHealth(status, conditions, List.of(), NodeHealth.Backlogs.UNKNOWN, List.of(), List.of());
     }
 
     /** The Consul of this data centre was last known to name db3. */

@@ -50,6 +50,8 @@ public enum Condition {
     STATE_MISMATCH(Impact.WRONG_MASTER, "has found nodes with different states"),
     DATA_CENTRE_UNREACHABLE(Impact.LATE_MASTERS, "is down or cut off, as a whole data centre"),
     NODE_DOWN(Impact.LATE_MASTERS, "is out of service"),
+    DISK_STALLED(Impact.LATE_MASTERS, "has a disk that hangs"),
+    LEADER_UNREACHABLE(Impact.LATE_MASTERS, "cannot connect to the leader"),
     DNS_FAILURE(Impact.UNRELIABLE_LOOKUP, "has a problem with the name of a master"),
     PROBES_LATE(Impact.NONE_YET, "is overloaded"),
     NOTIFICATIONS_FAILING(Impact.NONE_YET, "cannot deliver notifications"),

@@ -29,6 +29,7 @@ public final class CatchUpBarrier implements AutoCloseable {
     private final Supplier<ReplicatedState> state;
     private final Delivery delivery;
     private final CatchUp catchUp;
+    private final Runnable beforeFirstDelivery;
 
     /** Discards tasks after {@link #close}, because the log can still report a gap then. */
     private final ScheduledExecutorService executor = new ScheduledThreadPoolExecutor(
@@ -40,8 +41,13 @@ public final class CatchUpBarrier implements AutoCloseable {
             },
             new ThreadPoolExecutor.DiscardPolicy());
 
-    /** @param state the state that {@code log} applies its entries to */
-    public CatchUpBarrier(ReplicatedLog log, Supplier<ReplicatedState> state, Delivery delivery) {
+    /**
+     * @param state the state that {@code log} applies its entries to
+     * @param beforeFirstDelivery runs when the first barrier has succeeded; may block
+     */
+    public CatchUpBarrier(
+            ReplicatedLog log, Supplier<ReplicatedState> state, Delivery delivery, Runnable beforeFirstDelivery) {
+        this.beforeFirstDelivery = beforeFirstDelivery;
         this.log = log;
         this.state = state;
         this.delivery = delivery;
@@ -69,6 +75,9 @@ public final class CatchUpBarrier implements AutoCloseable {
                 .whenCompleteAsync(
                         (index, error) -> {
                             if (error == null) {
+                                if (!delivery.isOpen()) {
+                                    beforeFirstDelivery.run();
+                                }
                                 catchUp.confirm(gap);
                                 delivery.open();
                                 return;

@@ -58,6 +58,10 @@ public final class Delivery implements AutoCloseable {
     private volatile String masterPrefix = "";
     private volatile Supplier<Duration> lastContact = () -> Duration.ZERO;
     private final CatchUp catchUp = new CatchUp();
+    private volatile List<Hold> holds = List.of();
+
+    /** The heads of the {@link #holds}; guarded by this. */
+    private Set<String> disputed = Set.of();
 
     private final Map<String, DeliveryTimes> times = new ConcurrentHashMap<>();
     /** {@code NODE/STORE} by the name of each store of which this node is the standby writer. */
@@ -117,6 +121,7 @@ public final class Delivery implements AutoCloseable {
             adapter.close();
             return;
         }
+        worker.setDisputed(disputed);
         standbys.compute(name, (unused, before) -> standbyFor);
         if (timesOf != null) {
             times.put(name, timesOf.apply(name));
@@ -237,6 +242,18 @@ public final class Delivery implements AutoCloseable {
     /** Signals that these heads have new write sets. Does not block. */
     public void changed(Collection<String> heads) {
         workers.values().forEach(worker -> worker.changed(heads));
+    }
+
+    /** Leaves the keys with these heads as they are in every store, and writes those of earlier holds again. */
+    synchronized void hold(List<Hold> clusters, Set<String> heads) {
+        holds = clusters;
+        disputed = heads;
+        workers.values().forEach(worker -> worker.setDisputed(heads));
+    }
+
+    /** The clusters that this node does not deliver, sorted by alias. */
+    public List<Hold> holds() {
+        return holds;
     }
 
     /** Signals that any head may have changed. Does not block. */

@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -119,6 +120,9 @@ final class DeliveryWorker {
     /** When the store last accepted a write set, by {@link #clock}. */
     private volatile long acceptedMillis = Long.MIN_VALUE;
 
+    /** The heads that must not be written; see {@link DisputedMasters}. */
+    private volatile Set<String> disputed = Set.of();
+
     /**
      * @param owner this group as the owner of the store
      * @param clock a monotonic clock
@@ -154,6 +158,15 @@ final class DeliveryWorker {
     void changedAll() {
         backlog.add(desiredState().all().stream().map(WriteSet::head).toList());
         sortBacklog();
+    }
+
+    /** Stops writing these heads, and resumes all others. One thread at a time may call it. */
+    void setDisputed(Set<String> names) {
+        Set<String> before = disputed;
+        disputed = names;
+        if (!before.equals(names)) {
+            backlog.add(Stream.concat(before.stream(), names.stream()).toList());
+        }
     }
 
     /** Sorts the backlog so that the newest changes are delivered first. */
@@ -460,6 +473,9 @@ final class DeliveryWorker {
         List<Write> batch = new ArrayList<>();
         DesiredState now = desiredState();
         for (HeadState head : poison.choose(backlog.next(BATCH))) {
+            if (suspendIfDisputed(head)) {
+                continue;
+            }
             Revision inherited = now.inherited(head.name).orElse(null);
             Optional<WriteSet> set = now.get(head.name);
             if (set.isPresent() && !head.holds(set.get().revision())) {
@@ -485,6 +501,27 @@ final class DeliveryWorker {
         return batch.stream()
                 .filter(write -> write.head.needsRepair == batch.get(0).head.needsRepair)
                 .toList();
+    }
+
+    /**
+     * A suspended head leaves the backlog, so that the store does not count as lagging. It resumes with a repair,
+     * because the store may have another master with the same revision. {@code blank-without-quorum} still applies.
+     */
+    private boolean suspendIfDisputed(HeadState head) {
+        if (disputed.contains(head.name)
+                && !(store.quorum().isBlank() && desiredState().isOfCluster(head.name))) {
+            head.isSuspended = true;
+            backlog.remove(head);
+            if (!disputed.contains(head.name)) {
+                backlog.add(List.of(head.name));
+            }
+            return true;
+        } else if (head.isSuspended) {
+            head.delivered = null;
+            head.needsRepair = true;
+            head.isSuspended = false;
+        }
+        return false;
     }
 
     /** A parked head does not delay the drift check. {@link Delivery#open} makes it due again. */
@@ -701,7 +738,7 @@ final class DeliveryWorker {
     /** As {@link #isHeld}, and the last drift check found no difference. */
     boolean isDelivered(String name, Revision revision) {
         HeadState head = heads.get(name);
-        return head != null && head.holds(revision) && head.drift == null;
+        return head != null && !head.isSuspended && head.holds(revision) && head.drift == null;
     }
 
     /** The newest revision that fences a write of this group; none if the store is not fenced. */

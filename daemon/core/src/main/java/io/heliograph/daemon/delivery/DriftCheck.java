@@ -208,7 +208,7 @@ final class DriftCheck {
     private Stream<WriteSet> delivered() {
         return store.desired().get().all().stream().filter(set -> {
             HeadState head = heads.get(set.head());
-            return head != null && head.holds(set.revision()) && !store.isOfRemovedCluster(set);
+            return head != null && !head.isSuspended && head.holds(set.revision()) && !store.isOfRemovedCluster(set);
         });
     }
 

@@ -39,6 +39,9 @@ final class HeadState {
     /** Why the store has not taken this replica list; null if it has. That does not affect the store's state. */
     volatile @Nullable String listProblem;
 
+    /** Whether the worker has skipped it for a {@link Hold}, and has not resumed it yet. */
+    volatile boolean isSuspended;
+
     /** Whether the last attempt to write this head has failed. */
     volatile boolean hasFailed;
 

@@ -30,7 +30,7 @@ class CatchUpTest {
     private final FakeStore store = new FakeStore();
     private final FakeLog log = new FakeLog("dc1", state.machine());
     private final Delivery delivery = new Delivery(state::desired, () -> FakeStore.OWNER, new Attempts());
-    private final CatchUpBarrier barrier = new CatchUpBarrier(log, state.machine()::state, delivery);
+    private final CatchUpBarrier barrier = new CatchUpBarrier(log, state.machine()::state, delivery, () -> {});
     private final Queue<CompletableFuture<Long>> barriers = new ConcurrentLinkedQueue<>();
 
     @BeforeEach

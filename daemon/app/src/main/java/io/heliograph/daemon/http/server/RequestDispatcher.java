@@ -401,6 +401,7 @@ public final class RequestDispatcher extends Handler.Abstract {
             return;
         }
         onStatus.accept(sent.status());
+        Optional.ofNullable(router).ifPresent(routes -> routes.commonHeaders().forEach(response.getHeaders()::put));
         putHeaders(sent, response);
         if (!parts.hasNext()) {
             response.getHeaders().put(HttpHeader.CONTENT_LENGTH, first.length);

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.eclipse.jetty.server.Response;
 import org.eclipse.jetty.util.Callback;
@@ -87,6 +88,7 @@ public final class Router {
 
     private final List<Route> routes;
     private final Guard guard;
+    private Supplier<Map<String, String>> commonHeaders = Map::of;
 
     public Router() {
         this(new ArrayList<>(), (pattern, handler) -> handler);
@@ -134,6 +136,15 @@ public final class Router {
 
     public Router addStream(String pattern, StreamHandler handler) {
         return add("GET", pattern, handler);
+    }
+
+    /** Sets the source of headers that every response gets. It must not block. */
+    public void setCommonHeaders(Supplier<Map<String, String>> source) {
+        commonHeaders = source;
+    }
+
+    Map<String, String> commonHeaders() {
+        return commonHeaders.get();
     }
 
     /** Every route, in the order in which they were added. */

@@ -44,7 +44,7 @@ public record LeaderApi(ReplicatedLog log, WriteHandler writes) {
         if (!log.status().hasQuorum()) {
             throw new HttpProblem(
                     ProblemKind.NOT_AVAILABLE,
-                    "cannot transfer leadership to " + to + ": there is no leader with a quorum");
+                    "cannot transfer leadership to " + to + ": this node cannot reach a leader");
         }
         Optional<WriteOutcome> refusal = writes.claim(request, Intent.ofLeader(to));
         if (refusal.isPresent()) {

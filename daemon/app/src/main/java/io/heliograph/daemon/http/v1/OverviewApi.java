@@ -61,6 +61,7 @@ public record OverviewApi(LocalNode node, StatusApi status, LiveController contr
             @Nullable String rebuildDenied,
             @Nullable Instant pausedUntil,
             @JsonUnwrapped LocalNode.Age age,
+            boolean current,
             StatusApi.GroupStatus status,
             List<NodeSeverity> nodes,
             int waitingCount,
@@ -178,6 +179,7 @@ public record OverviewApi(LocalNode node, StatusApi status, LiveController contr
                         : caller.name() + " has the role " + caller.role().word() + "; a rebuild needs the role admin",
                 ClusterJson.deadline(node.state().pausedUntil()),
                 node.age(),
+                status.collector().behindSince().isEmpty(),
                 status.render(health, MAX_PROBLEMS),
                 health.nodes().stream()
                         .map(each -> NodeSeverity.of(each.id(), health))

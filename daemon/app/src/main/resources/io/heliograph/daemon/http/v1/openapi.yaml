@@ -1276,6 +1276,7 @@ components:
         denied: { description: Why the caller may not change the whole group; null if it may., type: [string, "null"] }
         rebuildDenied: { description: Why the caller may not rebuild a server; null if it may., type: [string, "null"] }
         quorum: { description: "If false, the responding node may have missed changes.", type: boolean }
+        current: { description: "False if the node has no quorum or is behind. Its responses then have the header Heliograph-Behind.", type: boolean }
         asOf: { $ref: "#/components/schemas/AsOf" }
         pausedUntil: { description: The end of the pause of all clusters., $ref: "#/components/schemas/Deadline" }
         nodes:
@@ -1314,7 +1315,7 @@ components:
                   additionalProperties: false
             required: [alias, master, denied, replicas, replicating, lagSeconds, health, failover, changedAt, named]
             additionalProperties: false
-      required: [status, total, monitored, matching, waitingCount, waiting, caller, denied, rebuildDenied, quorum, asOf, pausedUntil, nodes, clusters]
+      required: [status, total, monitored, matching, waitingCount, waiting, caller, denied, rebuildDenied, quorum, current, asOf, pausedUntil, nodes, clusters]
       additionalProperties: false
     Topology:
       type: object

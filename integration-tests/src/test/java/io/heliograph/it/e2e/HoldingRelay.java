@@ -14,22 +14,25 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
 import org.awaitility.Awaitility;
 
 /**
- * An HTTP proxy in front of a node that holds every PUT back until {@link #release}. It then forwards these requests,
+ * An HTTP proxy in front of a node that holds every request of one method back until {@link #release}. It then forwards these requests,
  * and drops their responses, so that the client has to retry.
  */
 final class HoldingRelay implements AutoCloseable {
     private final URI node;
+    private final String method;
     private final HttpClient client;
     private final HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final CompletableFuture<Void> released = new CompletableFuture<>();
-    private volatile boolean hasHeld;
+    private final AtomicInteger held = new AtomicInteger();
 
-    HoldingRelay(URI node, SSLContext trust) throws IOException {
+    HoldingRelay(URI node, SSLContext trust, String method) throws IOException {
+        this.method = method;
         this.node = node;
         this.client = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)
@@ -44,8 +47,8 @@ final class HoldingRelay implements AutoCloseable {
         return URI.create("http://127.0.0.1:" + server.getAddress().getPort());
     }
 
-    void awaitHeldRequest() {
-        Awaitility.await("a PUT").atMost(Patience.seconds(30)).until(() -> hasHeld);
+    void awaitHeldRequests(int count) {
+        Awaitility.await(count + " held requests").atMost(Patience.seconds(30)).until(() -> held.get() >= count);
     }
 
     void release() {
@@ -64,9 +67,9 @@ final class HoldingRelay implements AutoCloseable {
                         .getOrDefault(name, List.of())
                         .forEach(value -> request.header(name, value));
             }
-            boolean isHeld = exchange.getRequestMethod().equals("PUT") && !released.isDone();
+            boolean isHeld = exchange.getRequestMethod().equals(method) && !released.isDone();
             if (isHeld) {
-                hasHeld = true;
+                held.incrementAndGet();
                 released.join();
             }
             HttpResponse<byte[]> response = client.sendAsync(request.build(), HttpResponse.BodyHandlers.ofByteArray())

@@ -114,8 +114,8 @@ class HooksIT {
         return new HashMap<>(Map.of("HELIOGRAPH_CLI", files.toString()));
     }
 
-    private static HoldingRelay relay() throws IOException {
-        return new HoldingRelay(group.awaitLeader().httpUri(), credentials.trust());
+    private static HoldingRelay relay(String heldMethod) throws IOException {
+        return new HoldingRelay(group.awaitLeader().httpUri(), credentials.trust(), heldMethod);
     }
 
     private static CliResult callback(FakePatroni patroni, String scope) throws Exception {
@@ -219,7 +219,7 @@ class HooksIT {
 
     @Test
     void when_a_node_hangs_after_its_health_check_then_the_next_one_gets_the_call() throws Exception {
-        try (HoldingRelay hanging = relay()) {
+        try (HoldingRelay hanging = relay("PUT")) {
             Map<String, String> environment =
                     through(List.of(hanging.uri(), group.awaitLeader().httpUri()));
             assertDone(run(environment, "heliograph-publish", "hanging", "127.0.4.1:3306"));
@@ -229,7 +229,7 @@ class HooksIT {
 
     @Test
     void when_every_node_hangs_then_the_hook_ends_at_its_time_limit() throws Exception {
-        try (HoldingRelay hanging = relay()) {
+        try (HoldingRelay hanging = relay("PUT")) {
             Map<String, String> environment = through(Collections.nCopies(3, hanging.uri()));
             environment.put("HELIOGRAPH_SECONDS", "5");
             long start = System.nanoTime();
@@ -242,10 +242,10 @@ class HooksIT {
     @Test
     void when_a_call_is_delayed_past_a_later_one_then_neither_it_nor_its_retry_replaces_the_master() throws Exception {
         assertDone(publish("delayed", "127.0.6.1:3306"));
-        try (HoldingRelay relay = relay()) {
+        try (HoldingRelay relay = relay("PUT")) {
             Future<CliResult> earlier =
                     launch(through(List.of(relay.uri())), "heliograph-publish", "delayed", "127.0.6.2:3306");
-            relay.awaitHeldRequest();
+            relay.awaitHeldRequests(1);
             assertDone(publish("delayed", "127.0.6.3:3306"));
 
             relay.release();
@@ -258,14 +258,14 @@ class HooksIT {
     @Test
     void when_a_delayed_call_arrives_during_a_later_one_then_the_later_one_succeeds() throws Exception {
         assertDone(publish("overtaken", "127.0.7.1:3306"));
-        try (HoldingRelay first = relay();
-                HoldingRelay second = relay()) {
+        try (HoldingRelay first = relay("PUT");
+                HoldingRelay second = relay("PUT")) {
             Future<CliResult> earlier =
                     launch(through(List.of(first.uri())), "heliograph-publish", "overtaken", "127.0.7.2:3306");
-            first.awaitHeldRequest();
+            first.awaitHeldRequests(1);
             Future<CliResult> later =
                     launch(through(List.of(second.uri())), "heliograph-publish", "overtaken", "127.0.7.3:3306");
-            second.awaitHeldRequest();
+            second.awaitHeldRequests(1);
 
             first.release();
             assertDone(earlier.get());
@@ -274,6 +274,72 @@ class HooksIT {
             assertDone(later.get());
             assertMaster("overtaken", "127.0.7.3:3306");
         }
+    }
+
+    /** Five health checks time out in more than two seconds, which is the hook's error in dating its call. */
+    @Test
+    void when_a_call_reaches_no_node_until_after_a_later_one_then_it_does_not_replace_the_master() throws Exception {
+        try (HoldingRelay relay = relay("GET")) {
+            Future<CliResult> earlier =
+                    launch(through(List.of(relay.uri())), "heliograph-publish", "cut-off", "127.0.13.1:3306");
+            relay.awaitHeldRequests(5);
+            assertDone(publish("cut-off", "127.0.13.2:3306"));
+
+            relay.release();
+
+            assertThat(earlier.get().stderr()).contains("would undo a later change");
+            assertMaster("cut-off", "127.0.13.2:3306");
+        }
+    }
+
+    @Test
+    void when_a_call_reaches_no_node_for_a_while_then_it_still_replaces_an_earlier_master() throws Exception {
+        assertDone(publish("patient", "127.0.14.1:3306"));
+        try (HoldingRelay relay = relay("GET")) {
+            Future<CliResult> later =
+                    launch(through(List.of(relay.uri())), "heliograph-publish", "patient", "127.0.14.2:3306");
+            relay.awaitHeldRequests(5);
+
+            relay.release();
+
+            assertDone(later.get());
+            assertMaster("patient", "127.0.14.2:3306");
+        }
+    }
+
+    /** The wrapper lifts the hook's time limits, which a busy machine could exceed. */
+    @Test
+    void when_the_first_node_accepts_then_the_hook_needs_one_curl_and_one_connection(@TempDir Path programs)
+            throws Exception {
+        Path trace = programs.resolve("trace");
+        install(
+                programs.resolve("curl"),
+                """
+                for argument; do
+                  shift
+                  [ "$previous" = --max-time ] && set -- "$@" 60 || set -- "$@" "$argument"
+                  previous="$argument"
+                done
+                echo started >>%1$s
+                exec /usr/bin/curl "$@" --verbose 2>>%1$s
+                """
+                        .formatted(trace));
+        Map<String, String> environment =
+                through(List.of(URI.create(group.awaitLeader().httpUri() + "/")));
+        environment.put("PATH", programs + ":/usr/bin:/bin");
+
+        assertDone(run(environment, "heliograph-publish", "direct", "127.0.15.1:3306"));
+
+        assertThat(Files.readString(trace))
+                .containsOnlyOnce("started")
+                .containsOnlyOnce("Trying ")
+                .containsOnlyOnce("> PUT ")
+                .contains("> Cookie: heliograph-stamp=");
+    }
+
+    private static void install(Path program, String script) throws IOException {
+        Files.writeString(program, "#!/bin/sh\n" + script);
+        assertThat(program.toFile().setExecutable(true)).isTrue();
     }
 
     /** Scripts stand in for psql and logger. Like orchestrator, the test waits until the hook's output is closed. */
@@ -285,11 +351,8 @@ class HooksIT {
     void when_there_is_no_quorum_then_the_failover_tool_continues_and_the_master_is_published_later(
             String alias, String master, String call, @TempDir Path programs) throws Exception {
         Path syslog = Files.createFile(programs.resolve("syslog"));
-        for (Map.Entry<String, String> program :
-                Map.of("psql", "echo 7", "logger", "cat >>" + syslog).entrySet()) {
-            Path script = Files.writeString(programs.resolve(program.getKey()), "#!/bin/sh\n" + program.getValue());
-            assertThat(script.toFile().setExecutable(true)).isTrue();
-        }
+        install(programs.resolve("psql"), "echo 7");
+        install(programs.resolve("logger"), "cat >>" + syslog);
         Map<String, String> environment =
                 Map.of("PATH", programs + ":" + HOOKS + ":/usr/bin:/bin", "HELIOGRAPH_SECONDS", "60");
         List<HeliographNode> majority = List.copyOf(group.nodes()).subList(0, 2);
@@ -390,6 +453,7 @@ class HooksIT {
     @ParameterizedTest(name = "{0}")
     @CsvSource({
         "a new cluster while the first is down, 11-main, 127.1.1, 60, 1, false",
+        "a failover of a newer cluster while the first is down, 13-main, 127.1.3, 60, 2, false",
         "a failover of a cluster that was created in the same second, 12-main, 127.1.2, 0, 2, true"
     })
     void when_a_second_cluster_has_debians_scope_then_the_first_keeps_the_alias(
@@ -416,12 +480,12 @@ class HooksIT {
     void when_two_clusters_with_debians_scope_start_at_once_then_only_one_is_published() throws Exception {
         try (FakePatroni first = new FakePatroni("127.0.11.5", 0, identifier(0, 1), 1);
                 FakePatroni second = new FakePatroni("127.0.11.6", 0, identifier(60, 2), 1);
-                HoldingRelay relay = relay()) {
+                HoldingRelay relay = relay("PUT")) {
             Map<String, String> environment = through(List.of(relay.uri()));
             environment.put("PATRONI_API", second.url());
             Future<CliResult> loser =
                     launch(environment, "heliograph-patroni", second.address(), "on_start", "primary", "14-main");
-            relay.awaitHeldRequest();
+            relay.awaitHeldRequests(1);
             assertDone(callback(first, "14-main"));
 
             relay.release();
@@ -471,7 +535,7 @@ class HooksIT {
         "504, urn:heliograph:problem:outcome-unknown, 4",
         "503, proxy, 4",
         "503, urn:heliograph:problem:not-available, 3",
-        "409, urn:heliograph:problem:not-published, 1"
+        "409, urn:heliograph:problem:conflict, 1"
     })
     void when_a_call_fails_then_the_exit_code_says_whether_it_may_have_been_applied(
             int status, String type, int exitCode, @TempDir Path files) throws Exception {

@@ -1031,6 +1031,7 @@ components:
         name: { $ref: "#/components/schemas/HostPort" }
         master: { $ref: "#/components/schemas/HostPort" }
         revision: { $ref: "#/components/schemas/Revision" }
+        generation: { type: integer, format: int64, description: "The highest that a publish has had. Absent if none had one." }
         withdrawn: { $ref: "#/components/schemas/Withdrawn" }
         blank: { $ref: "#/components/schemas/Blank" }
         monitoring: { $ref: "#/components/schemas/Monitoring" }

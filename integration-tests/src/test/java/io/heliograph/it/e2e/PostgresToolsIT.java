@@ -60,7 +60,7 @@ class PostgresToolsIT {
     private final Server db2 = new Server("db2");
     private final PostgresAccount postgres = new PostgresAccount();
     private final TestCredentials credentials = new TestCredentials();
-    private final String hookToken = credentials.create("db", "write", "--cluster", "orders");
+    private final String hookToken = credentials.create("db", "write", "--cluster", "orders", "--cluster", "15-main");
     private final ConsulServer consul = ConsulServer.start("dc1");
     private final HeliographGroup group = HeliographGroup.builder()
             .nodes("a")
@@ -75,6 +75,8 @@ class PostgresToolsIT {
                                     .toString())))
             .withAuthentication(credentials)
             .start();
+
+    private String scope = "orders";
 
     PostgresToolsIT() throws IOException {}
 
@@ -135,6 +137,56 @@ class PostgresToolsIT {
             postgres.run(patroniApi(db1) + documented("sudo -u postgres heliograph-patroni", db1));
             awaitPublished(db1);
         }
+    }
+
+    @Test
+    void when_two_clusters_have_debians_scope_then_the_first_keeps_the_alias_through_an_upgrade_and_a_failover()
+            throws IOException {
+        scope = "15-main";
+        try (EtcdServer etcd = EtcdServer.start();
+                EtcdServer otherEtcd = EtcdServer.start()) {
+            ProcessHost patroni1 = patroni(db1, etcd);
+            patroni1.start();
+            awaitPublished(db1);
+
+            ProcessHost other = patroni(new Server("other"), otherEtcd);
+            other.start();
+            await("the rejection of the second cluster")
+                    .until(() -> other.output().contains("belongs to another cluster"));
+            assertPublished(db1);
+            other.terminate();
+
+            patroni1.terminate();
+            upgrade(db1);
+            etcd.deleteAll();
+            patroni1.start();
+            awaitPatroni(db1, "primary");
+            patroni(db2, etcd).start();
+            awaitPatroniCandidate(db2);
+            patroni1.kill();
+            postgres.crash(db1.name());
+            awaitPublished(db2);
+        }
+    }
+
+    @Test
+    void when_heliograph_is_down_then_repmgr_promotes_at_once_and_the_primary_is_published_later() throws IOException {
+        configureRepmgr(db1);
+        configureRepmgr(db2);
+        initdb(db1);
+        start(db1);
+        repmgr(db1, "primary register");
+        addStandby(db1, db2);
+        postgres.crash(db1.name());
+
+        group.node("a").pause();
+        try {
+            repmgr(db2, "standby promote");
+        } finally {
+            group.node("a").resume();
+        }
+
+        awaitPublished(db2);
     }
 
     @Test
@@ -243,7 +295,8 @@ class PostgresToolsIT {
                   authentication:
                     superuser: {username: postgres}
                     replication: {username: replicator, password: secret}
-                scope: orders
+                scope: %6$s
+                tags: {role: reports, timeline: 99}
                 name: %1$s
                 restapi: {listen: "127.0.0.1:%4$d", connect_address: "127.0.0.1:%4$d"}
                 etcd3: {host: "%5$s"}
@@ -257,7 +310,8 @@ class PostgresToolsIT {
                                 server.address(),
                                 postgres.home(),
                                 server.patroniPort(),
-                                URI.create(etcd.url()).getAuthority());
+                                URI.create(etcd.url()).getAuthority(),
+                                scope);
         postgres.write(server.name() + ".yml", documented("postgresql:", server) + settings);
         ProcessHost process = new ProcessHost(
                 TestDirectory.create("patroni-" + server.name()),
@@ -381,7 +435,7 @@ class PostgresToolsIT {
     }
 
     private void assertPublished(Server primary) {
-        assertThat(consul.get("mysql/master/orders")).contains(primary.address());
+        assertThat(consul.get("mysql/master/" + scope)).contains(primary.address());
     }
 
     private boolean succeeds(String script) {

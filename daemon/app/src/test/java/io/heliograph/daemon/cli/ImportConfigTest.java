@@ -127,6 +127,13 @@ class ImportConfigTest {
         assertThat(run(json).out()).containsSubsequence("heliograph-publish", "notify everybody");
     }
 
+    @Test
+    void when_other_commands_make_the_master_writable_then_the_publication_comes_last() throws Exception {
+        String json =
+                "{\"PostMasterFailoverProcesses\": [\"make-writable\"], \"ApplyMySQLPromotionAfterMasterFailover\": false}";
+        assertThat(run(json).out()).containsSubsequence("make-writable", "heliograph-publish");
+    }
+
     @ParameterizedTest
     @CsvSource({
         "PreFailoverProcesses, pre-failover",

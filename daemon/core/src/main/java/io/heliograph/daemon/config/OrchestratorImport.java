@@ -464,9 +464,10 @@ public final class OrchestratorImport {
     private void noteHook() {
         String key = "PostMasterFailoverProcesses";
         ArrayNode processes = old.arrayNode();
-        // orchestrator runs them one after the other
-        processes.add(HOOK);
         texts(key).stream().filter(process -> !process.contains("heliograph")).forEach(processes::add);
+        // orchestrator runs them one after the other, and the nodes refuse a master that is still read-only
+        boolean isWritable = old.path("ApplyMySQLPromotionAfterMasterFailover").asBoolean(true);
+        processes.insert(isWritable ? 0 : processes.size(), HOOK);
         note(
                 key,
                 "set this in orchestrator's configuration, and remove ConsulAddress and ZkAddress there: \"" + key

@@ -192,11 +192,16 @@ class MariaDbTopologyIT {
     @Test
     void when_servers_return_without_data_or_settings_then_they_are_not_published() throws Exception {
         run(1, "create table heliograph.t (a int)", "insert into heliograph.t values (1)");
+        // a reported master is refused only for transactions that the nodes have seen
+        await("probes of the transactions").atMost(SOON).untilAsserted(() -> assertThat(
+                        topology().path("servers").findValuesAsText("position"))
+                .filteredOn(position -> position.endsWith(":1-2"))
+                .hasSize(3));
         server(1).stop();
         server(3).stop();
         databases.replace(2);
         awaitCondition("split-brain");
-        // server 2 is writable, so a hook that fell back to publish would succeed
+        // server 2 is writable, so only its missing transactions speak against it
         assertThat(runHook("orders", address(2))).isEqualTo(1);
         server(3).restart();
         // it is the first replica that is seen to have lost the master
@@ -283,6 +288,22 @@ class MariaDbTopologyIT {
         awaitEligible(1, 2, 3);
     }
 
+    @Test
+    void when_a_hook_reports_a_replica_that_was_attached_later_then_it_is_published_unless_the_master_is_writable()
+            throws Exception {
+        databases.add();
+        assertThat(runHook("orders", address(4))).isEqualTo(1);
+        assertThat(topology().path("master").asText()).isEqualTo(address(1));
+
+        server(1).stop();
+        databases.promote(4);
+        databases.repoint(2, 4);
+        databases.repoint(3, 4);
+
+        assertThat(runHook("orders", address(4))).isZero();
+        assertThat(topology().path("master").asText()).isEqualTo(address(4));
+    }
+
     /** A rogue server that received the monitoring login could use it on the real database servers. */
     @Test
     void when_a_request_names_a_server_that_no_administrator_added_then_no_node_connects_to_it() throws Exception {
@@ -294,7 +315,7 @@ class MariaDbTopologyIT {
                     .orThrow();
             assertThat(check.path("blockers").toString()).contains(address + " is not one of the monitored servers");
             assertThat(reportPromotion(address).body().path("detail").asText())
-                    .contains(address + " was reported as promoted, but is not monitored");
+                    .contains(address + " is not a monitored server of orders");
             node.put("/v1/clusters/orders/master", Map.of("master", address, "force", true))
                     .orThrow();
             node.put("/v1/clusters/new/master", Map.of("master", address, "register", true))

@@ -13,6 +13,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
+import static org.assertj.core.api.SoftAssertions.assertSoftly;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.Dependency;
@@ -220,8 +221,9 @@ class ArchitectureTest {
 
         Map<String, Set<String>> allowed = allowed();
         assertThat(allowed.keySet()).isEqualTo(used.keySet());
-        used.forEach((name, targets) ->
-                assertThat(allowed.get(name)).as("packages that %s uses", name).isEqualTo(targets));
+        assertSoftly(softly -> used.forEach((name, targets) -> softly.assertThat(targets)
+                .as("packages that %s uses", name)
+                .containsExactlyInAnyOrderElementsOf(allowed.get(name))));
     }
 
     private static Map<String, Set<String>> allowed() {

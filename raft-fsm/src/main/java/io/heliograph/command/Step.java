@@ -18,36 +18,61 @@ import org.jspecify.annotations.Nullable;
  */
 public record Step(long time, Type type, @Nullable Event event, String detail) {
 
-    /** See {@code docs/reference/timeline.md}. */
+    /** The first paragraph of each constant's Javadoc appears in {@code docs/reference/failover.md}. */
     public enum Type {
-        /**
-         * Applications could no longer write: the first failed probe of a dead master, or the demotion of a live one.
-         */
+        /** The first probe of a dead master failed, or a live one was demoted. The outage counts from here. */
         WRITES_STOPPED,
+        /** The group recorded the start of the operation, and its reason. */
         STARTED,
+        /** A hook succeeded or failed, or the operation is waiting for it. */
         HOOK,
+        /**
+         * The old master can no longer complete writes, because it is read-only, is stopped, or gets no semi-sync ACKs.
+         */
         FENCED,
-        /** The text gives the reason for the choice. */
+        /** The leader chose the replica to promote. The step says why. */
         CANDIDATE_CHOSEN,
+        /** Writes were lost, or may have been. The step names the transactions or the period. */
         DATA_LOSS,
+        /** The group recorded the new master, and the nodes began writing it to the stores. */
         PUBLISHED,
-        /** The master is writable. Its commits may still wait for a semi-sync replica. */
+        /** The new master became writable. Its commits may still wait for a semi-sync replica. */
         PROMOTED,
+        /** A server now replicates from the new master. */
         REPOINTED,
-        /** The reparent has had to wait. Only {@link Reparent.Progress#waitingFor} says whether it still does. */
+        /**
+         * The operation has been waiting for two seconds, or a hook has vetoed it. The step gives the cause, and a
+         * command if one would help.
+         *
+         * <p>Only {@link Reparent.Progress#waitingFor} says whether it still waits.
+         */
         BLOCKED,
+        /** The operation was ended before it could complete. */
         ABORTED,
+        /**
+         * The operation is over. The step names any server that does not replicate from the new master, and says if the
+         * {@code post-promote} hook failed.
+         */
         COMPLETED,
-        /** Instead of {@link #FENCED}, if nothing proves that the old master has stopped accepting writes. */
+        /**
+         * Replaces {@code fenced} if nothing proves that the old master has stopped accepting writes. More writes may
+         * be lost.
+         */
         NOT_FENCED,
-        /** A rebuild has saved errant transactions. The text names the file. */
+        /** A rebuild saved errant transactions. The step names the file. */
         SAVED,
+        /** A rebuild began to copy the data. */
         COPYING,
+        /** A rebuild finished its copy. */
         COPIED,
+        /** A rebuild, or its copy, failed. */
         FAILED,
-        /** The promoted master can commit: it has its semi-sync replicas, or needs none. */
+        /**
+         * The new master can commit, because it has its semi-sync replicas or needs none. This ends the outage, though
+         * proxies follow a moment later.
+         */
         WRITES_RESUMED,
-        /** Instead of {@link #WRITES_STOPPED}, if writes stopped at an unknown earlier time. */
+        /** Replaces {@code writes-stopped} if writes had stopped earlier, but no node saw when. */
         WRITES_ALREADY_STOPPED;
 
         /** The name in kebab case, as in the API. */

@@ -3,6 +3,7 @@ package io.heliograph.daemon.config;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.daemon.config.KeyPage.Row;
+import io.heliograph.testing.ReferencePage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,13 +16,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Compares {@code docs/reference/configuration.md} with the loader. {@code -Dheliograph.write-reference=true} generates
- * the page first.
- */
+/** Generates {@code docs/reference/configuration.md}, and compares it with the loader. */
 class ConfigurationReferenceTest {
-
-    private static final Path PAGE = Path.of("../..", "docs", "reference", "configuration.md");
 
     @TempDir
     private static Path directory = Path.of("");
@@ -38,13 +34,7 @@ class ConfigurationReferenceTest {
 
     @Test
     void when_the_page_is_generated_then_it_equals_the_committed_one() throws IOException {
-        String page = KeyPage.write();
-        if (Boolean.getBoolean("heliograph.write-reference")) {
-            Files.writeString(PAGE, page);
-        }
-        assertThat(Files.readString(PAGE))
-                .as("written by ConfigurationReferenceTest with -Dheliograph.write-reference=true")
-                .isEqualTo(page);
+        ReferencePage.check("configuration.md", Map.of("keys", KeyPage.tables()));
     }
 
     @Test

@@ -16,12 +16,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Generates {@code docs/reference/configuration.md} from the records in {@link Configuration} and their comments. */
+/** Generates the tables of {@code docs/reference/configuration.md} from {@link Configuration} and its comments. */
 final class KeyPage {
 
     private static final Path RECORDS =
             Path.of("src", "main", "java", "io", "heliograph", "daemon", "config", "Configuration.java");
-    private static final Path INTRODUCTION = Path.of("src", "test", "resources", "configuration", "introduction.md");
     private static final int STORE_TYPES = Configuration.Store.class.getPermittedSubclasses().length;
     private static final Pattern COMMENT =
             Pattern.compile("(?s)/\\*\\*((?:(?!\\*/).)*)\\*/\\s*(?:public |default )?(?:record|String) (\\w+)");
@@ -144,7 +143,7 @@ final class KeyPage {
         rows.computeIfAbsent(row, any -> new TreeSet<>()).addAll(store);
     }
 
-    static String write() throws IOException {
+    static String tables() throws IOException {
         Map<String, StringBuilder> tables = new LinkedHashMap<>();
         Map<Row, Set<String>> rows = rows();
         Stream.of(true, false)
@@ -156,7 +155,7 @@ final class KeyPage {
                                 .append(line(row, stores));
                     }
                 }));
-        return Files.readString(INTRODUCTION) + String.join("", tables.values());
+        return String.join("", tables.values());
     }
 
     private static String head(String section, boolean isStore) {

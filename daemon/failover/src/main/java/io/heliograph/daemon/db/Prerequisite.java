@@ -10,8 +10,8 @@ import java.util.function.Function;
 
 /**
  * What automatic failover requires of a MySQL or MariaDB server. Each row has a check, a reason, a remedy, and what a
- * violation rules out. Publishing and plain monitoring require none of them. A test keeps {@code
- * docs/reference/prerequisites.md} equal to this table.
+ * violation rules out. Publishing and plain monitoring require none of them. The table in {@code
+ * docs/reference/failover.md} is generated from this one.
  *
  * <p>A check returns a <em>finding</em>: a clause that continues a sentence whose subject is the server. It is empty if
  * the row is met. A row whose facts are not in one server's status has the check {@link #notInStatus}.

@@ -2,13 +2,8 @@ package io.heliograph.daemon.db;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -34,28 +29,6 @@ class PrerequisiteTest {
                         null,
                         settings)
                 .withFailoverWarnings();
-    }
-
-    @Test
-    void when_the_table_changes_then_the_reference_page_has_the_same_rows() throws IOException {
-        List<String> page = Files.readAllLines(Path.of("../../docs/reference/prerequisites.md"));
-
-        assertThat(page.stream().filter(line -> line.startsWith("| `")).map(line -> line.replace("`", "")))
-                .containsExactlyElementsOf(Stream.of(Prerequisite.values())
-                        .map(PrerequisiteTest::line)
-                        .toList());
-    }
-
-    private static String line(Prerequisite row) {
-        String ruledOut =
-                row.ruledOut().stream().sorted().map(Prerequisite.Use::text).collect(Collectors.joining("; "));
-        return Stream.of(
-                        row.text(),
-                        row.reason(),
-                        row.setup().text(),
-                        ruledOut.isEmpty() ? "nothing" : ruledOut,
-                        row.remedy())
-                .collect(Collectors.joining(" | ", "| ", " |"));
     }
 
     @ParameterizedTest

@@ -19,14 +19,11 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -92,22 +89,6 @@ class ProblemKindTest {
                             case OUTCOME_UNKNOWN -> "unknown";
                             default -> "";
                         });
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void when_a_kind_is_listed_in_the_docs_then_status_title_and_next_step_are_the_same(ProblemKind kind)
-            throws Exception {
-        Path document = Path.of("../../docs/reference/errors.md");
-        JsonNode body = new ObjectMapper().readTree(kind.response("x").body());
-        String type = body.path("type").asText();
-        assertThat(Files.readAllLines(document))
-                .filteredOn(line -> line.contains("`" + type.substring(type.lastIndexOf(':') + 1) + "`"))
-                .singleElement()
-                .asString()
-                .matches("\\| " + body.path("status").asInt() + " \\| `[a-z-]+` \\| "
-                        + Pattern.quote(body.path("title").asText()) + " \\| .+ \\| "
-                        + Pattern.quote(body.path("next").asText()) + " \\|");
     }
 
     private static int statusOf(ProblemKind kind) {

@@ -3,7 +3,6 @@ package io.heliograph.daemon.http.v1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.daemon.condition.Condition;
-import io.heliograph.daemon.ha.model.Blocker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,22 +49,6 @@ class RunbooksTest {
                     .containsExactly(
                             "# `" + name + "`", "## What it means", "## What applications see", "## What to do");
         }
-    }
-
-    @Test
-    void when_the_blockers_are_listed_then_each_is_documented_and_links_to_the_condition_of_its_name()
-            throws IOException {
-        Set<String> conditions = names();
-        assertThat(Files.readAllLines(ROOT.resolve("docs/reference/blockers.md")))
-                .filteredOn(line -> line.matches("\\| \\[?`.*"))
-                .extracting(line -> line.split(" ", 3)[1])
-                .containsExactlyInAnyOrderElementsOf(Stream.of(Blocker.Kind.values())
-                        .map(Blocker.Kind::text)
-                        .distinct()
-                        .map(name -> conditions.contains(name)
-                                ? "[`%s`](../runbooks/%<s.md)".formatted(name)
-                                : "`" + name + "`")
-                        .toList());
     }
 
     @Test

@@ -15,14 +15,14 @@ import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.model.TestServers;
 import io.heliograph.daemon.ha.topology.KnownServers;
 import io.heliograph.net.HostPort;
+import io.heliograph.testing.ReferencePage;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -30,8 +30,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Each row of the table in {@code docs/reference/topology.md}. The test writes the table. */
 class DecisionTableTest {
 
-    private static final Path PAGE = Path.of("../../docs/reference/topology.md");
-    private static final String START = "| observed |";
     private static final HostPort MASTER = server('1');
 
     /**
@@ -279,23 +277,15 @@ class DecisionTableTest {
 
     @Test
     void when_the_table_is_compared_then_the_documentation_has_the_same() throws IOException {
-        StringBuilder table = new StringBuilder(START + " master | condition |\n|---|---|---|\n");
-        for (Row row : rows()) {
-            table.append("| ")
-                    .append(row.observed())
-                    .append(row.master() == 1 ? " | stays | " : " | **new** | ")
-                    .append(
-                            row.condition() == Condition.NONE
-                                    ? ""
-                                    : "`" + row.condition().text() + "`")
-                    .append(" |\n");
-        }
-        String page = Files.readString(PAGE);
-        int at = page.indexOf(START);
-        int end = page.indexOf("\n\n", at) + 1;
-        if (Boolean.getBoolean("heliograph.write-reference")) {
-            Files.writeString(PAGE, page.substring(0, at) + table + page.substring(end));
-        }
-        assertThat(page.substring(at, end)).isEqualToIgnoringNewLines(table.toString());
+        Stream<List<String>> rows = rows().stream()
+                .map(row -> List.of(
+                        row.observed(),
+                        row.master() == 1 ? "stays" : "**new**",
+                        row.condition() == Condition.NONE
+                                ? ""
+                                : "`" + row.condition().text() + "`"));
+        ReferencePage.check(
+                "topology.md",
+                Map.of("decisions", ReferencePage.table(List.of("observed", "master", "condition"), rows)));
     }
 }

@@ -36,7 +36,9 @@ class CliReferenceTest {
                 .map(task -> "### " + task.heading() + "\n\n"
                         + table(
                                 List.of("command", "task"),
-                                task.commands().stream().map(root.getSubcommands()::get).flatMap(this::rows)))
+                                task.commands().stream()
+                                        .map(root.getSubcommands()::get)
+                                        .flatMap(this::rows)))
                 .collect(Collectors.joining("\n"));
     }
 
@@ -53,7 +55,8 @@ class CliReferenceTest {
     }
 
     private String settings() {
-        CommandLine configure = root.getSubcommands().get("cluster").getSubcommands().get("configure");
+        CommandLine configure =
+                root.getSubcommands().get("cluster").getSubcommands().get("configure");
         return table(
                 List.of("option", "effect"),
                 configure.getCommandSpec().options().stream()

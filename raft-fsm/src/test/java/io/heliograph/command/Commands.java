@@ -192,6 +192,8 @@ final class Commands {
         examples.add(new Command.Batch(
                 List.of(new Command.DeclareCluster("users"), new WithdrawMaster("orders", 7, 9, true))));
         examples.add(new Attributed("alice, token", new RemoveCluster("orders")));
+        examples.add(new Command.Stamped(
+                1_700_000_000_000_000L, List.of("cluster\norders\n"), -7, new RemoveCluster("orders")));
         examples.add(new Command.SetReplicas(
                 "orders", 1_099_511_627_778L, "mysql/replicas", List.of(IPV4.address(), IPV6.address())));
         return examples;
@@ -226,6 +228,15 @@ final class Commands {
                                 Arbitraries.of(List.copyOf(plain().values()))
                                         .flatMap(type -> type.map(command -> (Command) command)))
                         .as(Attributed::new));
+        types.put(
+                Command.Stamped.class,
+                Combinators.combine(
+                                Arbitraries.longs(),
+                                names().list().ofMaxSize(3),
+                                Arbitraries.longs(),
+                                Arbitraries.of(List.copyOf(types.values()))
+                                        .flatMap(type -> type.map(command -> (Command) command)))
+                        .as(Command.Stamped::new));
         types.put(
                 Command.Batch.class,
                 Arbitraries.of(List.copyOf(plain().values()))

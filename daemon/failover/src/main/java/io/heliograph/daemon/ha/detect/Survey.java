@@ -50,7 +50,7 @@ public record Survey(Map<String, Answer> answers, int voters) {
 
     /** Whether further answers would add nothing that decides about the server. */
     public boolean isConclusive() {
-        long reaching = answers.size() - nodesWith(Finding.UNREACHABLE).size();
+        int reaching = answers.size() - nodesWith(Finding.UNREACHABLE).size();
         return hasMajority(Finding.UNREACHABLE)
                 || hasAny(Finding.READ_ONLY)
                 || (2 * reaching > voters && hasAny(Finding.WRITABLE));

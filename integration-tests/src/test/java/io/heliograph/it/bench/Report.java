@@ -9,7 +9,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.assertj.core.util.Throwables;
 
-/** Markdown table of measured times, raw limits and their ratios. docs/design/benchmarks.md has the same titles. */
+/** Markdown table of measured times, raw limits and their ratios. */
 final class Report {
     private record Row(String title, String heliograph, String raw, String ratio) {}
 

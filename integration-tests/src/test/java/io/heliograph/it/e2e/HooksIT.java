@@ -388,8 +388,7 @@ class HooksIT {
     /** The line that {@code import-config} prints. orchestrator sets the variables, and runs it with a shell. */
     @Test
     void when_orchestrator_runs_the_imported_line_then_the_successor_is_published() throws Exception {
-        String imported = Documentation.blocks("docs/how-to/connect/failover-tools.md", "json")
-                .get(0);
+        String imported = Documentation.block("docs/how-to/connect/failover-tools.md", "orchestrator.conf.json");
         String line = new ObjectMapper()
                 .readTree(imported)
                 .path("PostMasterFailoverProcesses")

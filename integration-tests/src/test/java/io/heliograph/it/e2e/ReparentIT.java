@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -335,9 +334,9 @@ class ReparentIT extends ReparentFixture {
 
     /** Configuration management runs the set-up commands repeatedly, whichever server is the master by then. */
     @Test
-    void when_the_set_up_of_the_readme_runs_again_after_a_failover_then_nothing_changes() throws Exception {
+    void when_the_documented_set_up_runs_again_after_a_failover_then_nothing_changes() throws Exception {
         group.awaitLeader().delete("/v1/clusters/orders?deleteKeys=true").orThrow();
-        List<String> setUp = setUpOfReadme();
+        List<String> setUp = documentedSetUp();
         setUp.forEach(this::runInShell);
         assertThat(isProtected()).isTrue();
         awaitHealthy();
@@ -370,17 +369,9 @@ class ReparentIT extends ReparentFixture {
                 .isTrue();
     }
 
-    /**
-     * The lines of the README's first code block with {@code --auto-failover}, with the addresses of this test's
-     * servers.
-     */
-    private List<String> setUpOfReadme() {
-        String[] parts = Documentation.read("README.md").split("(?m)^```.*\\n");
-        String block = IntStream.range(0, parts.length)
-                .filter(i -> i % 2 == 1 && parts[i].contains("--auto-failover"))
-                .mapToObj(i -> parts[i])
-                .findFirst()
-                .orElseThrow();
+    /** The guide's commands, with the addresses of this test's servers. */
+    private List<String> documentedSetUp() {
+        String block = Documentation.block("docs/how-to/automatic-failover.md", "Set up the cluster");
         for (int i = 1; i <= 3; i++) {
             assertThat(block).contains("db" + i + ":3306");
             block = block.replace("db" + i + ":3306", address(i));

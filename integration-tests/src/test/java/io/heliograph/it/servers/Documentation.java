@@ -50,13 +50,4 @@ public final class Documentation {
         }
         return found.get(0);
     }
-
-    /** The code blocks of a page in one language. */
-    public static List<String> blocks(String path, String language) {
-        return Pattern.compile("^```" + language + "\\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL)
-                .matcher(read(path))
-                .results()
-                .map(block -> block.group(1))
-                .toList();
-    }
 }

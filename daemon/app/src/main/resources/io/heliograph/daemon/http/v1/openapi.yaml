@@ -1524,7 +1524,7 @@ components:
     Blocker:
       type: object
       properties:
-        name: { description: "See docs/reference/blockers.md.", type: string }
+        name: { description: "See docs/reference/failover.md#blockers.", type: string }
         server: { description: "The server that it is about; null for the cluster.", type: [string, "null"] }
         message: { type: string }
         ignorable: { type: boolean, description: "Whether ignore (switchover) or force (failover) overrides it." }

@@ -756,7 +756,7 @@ final class SimOperator {
         return action != null && action.kind() == Remedy.Action.Kind.REBUILD;
     }
 
-    /** If the command cannot do it, takes the steps of {@code docs/runbooks/errant-transactions.md#rebuild-by-hand}. */
+    /** If the command cannot do it, follows {@code docs/runbooks/errant-transactions.md#rebuild-manually}. */
     private boolean replaceData(SimServer server) {
         sim.safety.onAdvisedRebuild(server);
         if (sim.cluster().roles().runningRebuild(server.address()).isPresent()

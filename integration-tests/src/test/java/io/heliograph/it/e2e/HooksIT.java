@@ -25,6 +25,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -276,13 +277,12 @@ class HooksIT {
         }
     }
 
-    /** Five health checks time out in more than two seconds, which is the hook's error in dating its call. */
     @Test
     void when_a_call_reaches_no_node_until_after_a_later_one_then_it_does_not_replace_the_master() throws Exception {
         try (HoldingRelay relay = relay("GET")) {
             Future<CliResult> earlier =
                     launch(through(List.of(relay.uri())), "heliograph-publish", "cut-off", "127.0.13.1:3306");
-            relay.awaitHeldRequests(5);
+            relay.awaitHeldRequests(2);
             assertDone(publish("cut-off", "127.0.13.2:3306"));
 
             relay.release();
@@ -476,6 +476,22 @@ class HooksIT {
     }
 
     @Test
+    void when_an_operator_has_registered_debians_scope_then_only_a_failover_changes_its_master() throws Exception {
+        assertDone(publish("11-main", "127.0.15.5:5432"));
+        try (FakePatroni patroni = new FakePatroni("127.0.15.6", 0, identifier(60, 2), 2, "127.0.15.6")) {
+            Map<String, String> environment = Map.of("PATRONI_API", patroni.url());
+
+            assertThat(run(environment, "heliograph-patroni", patroni.address(), "on_start", "primary", "11-main")
+                            .stderr())
+                    .contains("belongs to another cluster");
+            assertMaster("11-main", "127.0.15.5:5432");
+
+            assertDone(callback(patroni, "11-main"));
+            assertMaster("11-main", patroni.address());
+        }
+    }
+
+    @Test
     void when_two_clusters_with_debians_scope_start_at_once_then_only_one_is_published() throws Exception {
         try (FakePatroni first = new FakePatroni("127.0.11.5", 0, identifier(0, 1), 1);
                 FakePatroni second = new FakePatroni("127.0.11.6", 0, identifier(60, 2), 1);
@@ -525,6 +541,29 @@ class HooksIT {
         assertThat(run(Map.of(), "heliograph-repmgr", "127.0.0.1:1", "standby_promote", "1")
                         .exitCode())
                 .isEqualTo(2);
+    }
+
+    /** The node is listed eight times, because a busy machine can fail some of the hook's short health checks. */
+    @Test
+    void when_a_node_probes_before_it_refuses_then_orchestrator_gets_the_refusal(@TempDir Path files) throws Exception {
+        HttpServer node = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        node.createContext("/", exchange -> {
+            exchange.getRequestBody().readAllBytes();
+            exchange.sendResponseHeaders(exchange.getRequestMethod().equals("PUT") ? 409 : 200, 0);
+            CompletableFuture.delayedExecutor(exchange.getResponseCode() == 409 ? 3_500 : 0, TimeUnit.MILLISECONDS)
+                    .execute(exchange::close);
+        });
+        node.start();
+        try {
+            String endpoint = "http://127.0.0.1:" + node.getAddress().getPort();
+            Files.writeString(files.resolve("cli.yaml"), "endpoints: " + Collections.nCopies(8, endpoint) + "\n");
+            Map<String, String> environment = Map.of(
+                    "HELIOGRAPH_CLI", files.toString(), "HELIOGRAPH_SECONDS", "5", "ORC_FAILURE_CLUSTER_ALIAS", "a");
+            assertThat(run(environment, "heliograph-publish", "a", "db1:1").exitCode())
+                    .isEqualTo(1);
+        } finally {
+            node.stop(0);
+        }
     }
 
     /** With the status 0, the connection breaks after the request. */

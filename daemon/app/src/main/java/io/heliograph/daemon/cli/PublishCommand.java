@@ -55,7 +55,8 @@ final class PublishCommand extends WriteCommand {
     @Option(
             names = "--force",
             description = "Override the checks whose error message offers --force. This publishes a server even"
-                    + " if it is read-only, unreachable or not monitored, lacks transactions, or has been replaced as the master."
+                    + " if it is read-only or unreachable, has outdated data, has been replaced as the master, or cannot be"
+                    + " checked while the master accepts writes."
                     + " Any writes that the server lacks are lost.")
     boolean force;
 

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Monitoring;
 import io.heliograph.daemon.admin.ClusterOptions;
+import io.heliograph.daemon.admin.NameCheck;
 import io.heliograph.daemon.condition.Condition.Severity;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
@@ -123,6 +124,13 @@ public record TopologyApi(LocalNode node, LiveController controller, HealthColle
         Monitoring.Kind kind = HttpProblem.valid("", () -> ClusterOptions.parseKind(body.kind()));
         List<HostPort> from = Fields.orEmpty(body.servers());
         List<HostPort> monitored = Fields.orEmpty(body.monitored());
+        for (HostPort server : from) {
+            NameCheck.problemOf(server)
+                    .filter(problem -> !monitored.contains(server))
+                    .ifPresent(problem -> {
+                        throw HttpProblem.badRequest(problem);
+                    });
+        }
         List<HostPort> allowed = Fields.orEmpty(body.allowed());
         if (!controller.kinds().contains(kind)) {
             throw HttpProblem.badRequest("node " + node.id() + " has no login for "

@@ -87,6 +87,7 @@ class NameCheckTest {
                         call("PUT", "/v1/clusters/new", "{'master':'" + address + "','unresolvedOk':true}"),
                         call("PUT", "/v1/clusters/new", "{'master':'db3:3306','servers':['" + address + "']}"),
                         call("PATCH", "/v1/clusters/orders", "{'addServers':['" + address + "']}"),
+                        call("POST", "/v1/discover", "{'kind':'mysql','servers':['" + address + "']}"),
                         call("PUT", "/v1/clusters/orders/declaration", "{'servers':['db1:3306','" + address + "']}"),
                         call("POST", "/v1/members", "{'id':'dc2','raft':'" + address + "','http':'http://dc2:3000'}")))
                 .allSatisfy(reply -> {

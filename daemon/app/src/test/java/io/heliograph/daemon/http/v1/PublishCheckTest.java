@@ -178,8 +178,20 @@ class PublishCheckTest {
     private void monitorOnAllNodes() throws IOException {
         master.write();
         monitor(Set.of("dc1", "dc2", "dc3"), replica.address());
+        probeOnAllNodes(master);
+    }
+
+    /** Whether the log records the replica as one that has the master's data. */
+    private boolean isReplicaKnown() {
+        RegisteredCluster cluster =
+                trio.dc1.state.machine().state().clusters().get("orders").orElseThrow();
+        return cluster.monitoring().orElseThrow().known().stream()
+                .anyMatch(known -> known.server().equals(replica.address()));
+    }
+
+    private void probeOnAllNodes(FakeDatabase server) {
         for (TestNode node : List.of(trio.dc1, trio.dc2, trio.dc3)) {
-            node.controller.probeNow("orders", master.address()).join();
+            node.controller.probeNow("orders", server.address()).join();
         }
     }
 
@@ -198,6 +210,39 @@ class PublishCheckTest {
         assertThat(published()).isEqualTo(master.address());
         assertThat(publish("orders", replica.address(), ",\"force\":true").status())
                 .isEqualTo(200);
+    }
+
+    @Test
+    void when_a_replica_lacks_only_the_last_transactions_then_it_is_published_with_a_warning() throws IOException {
+        monitorOnAllNodes();
+        await().atMost(Patience.seconds(10)).until(this::isReplicaKnown);
+        promoteReplica();
+        master.write();
+        probeOnAllNodes(master);
+        master.down();
+
+        Reply reply = report("master", replica.address());
+        assertThat(reply.json().at("/warnings/0").asText())
+                .as(reply.body())
+                .isEqualTo(master.address() + " has transactions that " + replica.address() + " lacks: 0-1:2-2");
+        assertThat(published()).isEqualTo(replica.address());
+    }
+
+    @Test
+    void when_the_master_is_not_monitored_then_a_server_needs_the_transactions_of_its_replicas() throws IOException {
+        try (FakeDatabase unmonitored = new FakeDatabase(3, true)) {
+            monitor(Set.of("dc1", "dc2", "dc3"), replica.address());
+            replica.follow(unmonitored);
+            unmonitored.write();
+            assertThat(publish("orders", unmonitored.address(), ",\"force\":true")
+                            .status())
+                    .isEqualTo(200);
+            master.write();
+            probeOnAllNodes(replica);
+
+            assertThat(report("master", master.address()).detail()).contains("it needs 0-3:1-1");
+            assertThat(published()).isEqualTo(unmonitored.address());
+        }
     }
 
     @ParameterizedTest

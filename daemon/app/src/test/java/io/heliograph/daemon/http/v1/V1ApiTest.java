@@ -112,7 +112,11 @@ class V1ApiTest {
         register();
         client.call("PATCH", "/v1/clusters/orders", "{\"addServers\":[\"db1:3306\",\"db2:3306\"]}");
         Reply reply = client.call("POST", "/v1/clusters/db1:3306/promotion", "{\"master\":\"db2:3306\"}");
-        assertThat(reply.json().path("detail").asText()).contains("'orders'");
+        assertThat(reply.status()).as(reply.body()).isEqualTo(200);
+        assertThat(client.get("/v1/clusters").json()).singleElement().satisfies(cluster -> {
+            assertThat(cluster.path("alias").asText()).isEqualTo("orders");
+            assertThat(cluster.path("master").asText()).isEqualTo("db2:3306");
+        });
     }
 
     /** The next node may know more: this one may not even know that the cluster is watched. */

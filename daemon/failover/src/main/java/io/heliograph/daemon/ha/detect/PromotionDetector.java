@@ -6,6 +6,7 @@ import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.ConditionText;
+import io.heliograph.daemon.ha.explain.ReportText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -132,8 +133,32 @@ public final class PromotionDetector {
         return Optional.ofNullable(detector.rejection(server))
                 .map(rejection -> rejection.condition() == Condition.DATA_CHANGED
                                 && detector.required(server).stream().allMatch(GtidSet::isEmpty)
-                        ? new Objection("cannot be compared with the master, whose GTIDs are unknown", false)
+                        ? detector.comparedWithReplicas(server)
                         : new Objection(rejection.detail(), true));
+    }
+
+    /** The replicas of a master that is not monitored show what that master had. */
+    private Objection comparedWithReplicas(HostPort server) {
+        ServerStatus status = view.get(server).server();
+        List<GtidSet> positions = servers
+                .others(other -> !other.equals(server)
+                        && view.isReachable(other)
+                        && published.equals(view.get(other).source()))
+                .stream()
+                .map(replica -> view.get(replica).server().position())
+                .toList();
+        boolean isRecent = history(server).receivedMillis() <= KnownServers.GRACE_MILLIS;
+        return isRecent || positions.isEmpty() || positions.stream().anyMatch(status.executed()::contains)
+                ? new Objection(ReportText.NOT_COMPARABLE, false)
+                : new Objection(ServerClauses.hasTooLittle(status.position(), positions.get(0)), true);
+    }
+
+    /** What the published master had when it was last seen writable, and this server lacks. */
+    static GtidSet missing(KnownServers servers, HostPort server) {
+        return new PromotionDetector(servers)
+                .last(servers.published, servers.master.history().written())
+                .position()
+                .subtract(servers.view.get(server).server().executed());
     }
 
     /**
@@ -447,10 +472,13 @@ public final class PromotionDetector {
         boolean isAmbiguous = hasRival || (isPostgres && !isPromoted);
         boolean hasAll = required.stream().anyMatch(each -> hasReplicated(probe, each));
         if (isAmbiguous || !hasAll) {
+            boolean hasTheGtids = required.stream()
+                    .anyMatch(
+                            each -> !each.isEmpty() && probe.server().executed().contains(each));
             return reject(
                     server,
                     Condition.DATA_CHANGED,
-                    hasAll && hasRival
+                    hasTheGtids && hasRival
                             ? ServerClauses.HAS_RIVAL
                             : ServerClauses.hasTooLittle(probe.server().position(), required.get(0)));
         }

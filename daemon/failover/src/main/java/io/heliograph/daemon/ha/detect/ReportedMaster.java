@@ -1,9 +1,9 @@
 package io.heliograph.daemon.ha.detect;
 
+import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.detect.Survey.Finding;
-import io.heliograph.daemon.ha.explain.Commands;
-import io.heliograph.daemon.ha.explain.RebuildText;
+import io.heliograph.daemon.ha.explain.ReportText;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
@@ -30,8 +30,6 @@ public record ReportedMaster(RegisteredCluster cluster, HostPort server) {
     /** Between two such probes. */
     public static final Duration PAUSE = Duration.ofMillis(100);
 
-    private static final String FORCE = "; to publish it anyway, add --force";
-
     /** The result of one round of the check. */
     public sealed interface Result {}
 
@@ -46,17 +44,11 @@ public record ReportedMaster(RegisteredCluster cluster, HostPort server) {
     /** The first step, which needs no probe. A server that is not monitored is never probed. */
     public Result begin() {
         if (!cluster.servers().contains(server)) {
-            return withoutEvidence("is not a monitored server of " + cluster.alias(), Map.of());
+            return withoutEvidence(ReportText.unmonitored(cluster.alias()), Map.of());
         } else if (cluster.roles().isOutOfService(server)) {
-            return new Rejected(
-                    server + " cannot be published: it " + RebuildText.outOfService(cluster.roles(), server) + "; see "
-                            + Commands.show(cluster.alias()),
-                    true);
+            return new Rejected(ReportText.outOfService(cluster, server), true);
         } else if (cluster.roles().of(server).isReplaced()) {
-            return new Rejected(
-                    server
-                            + " was replaced as the master, and may lack writes that were acknowledged since; to end its fencing and publish it anyway, add --force",
-                    true);
+            return new Rejected(ReportText.replaced(server), true);
         }
         return new NeedsProbes(List.of(server));
     }
@@ -65,22 +57,18 @@ public record ReportedMaster(RegisteredCluster cluster, HostPort server) {
     public Result after(Map<HostPort, Survey> surveys) {
         Survey survey = surveys.get(server);
         if (survey == null) {
-            return withoutEvidence("is not a monitored server of " + cluster.alias(), surveys);
+            return withoutEvidence(ReportText.unmonitored(cluster.alias()), surveys);
         } else if (survey.hasAny(Finding.READ_ONLY)) {
-            return new Rejected(
-                    server + " is read-only; to promote it, run heliograph switchover " + cluster.alias()
-                            + " --candidate " + server
-                            + " (failover if the master is dead). --force publishes it until the nodes detect a writable master",
-                    false);
+            return new Rejected(ReportText.readOnly(cluster.alias(), server), false);
         } else if (survey.hasMajority(Finding.UNREACHABLE)) {
-            return reject("is unreachable from " + String.join(", ", survey.nodesWith(Finding.UNREACHABLE)));
+            return reject(ReportText.unreachableFrom(survey.nodesWith(Finding.UNREACHABLE)));
         }
         ClusterView view = view(survey);
         HostPort compared = view.secondAddresses().getOrDefault(server, server);
         ProbeResult probe = view.get(compared);
         if (!survey.hasAny(Finding.WRITABLE) || !probe.isReachable()) {
             return withoutEvidence(
-                    ServerClauses.cannotBeProbed(probe.note().isEmpty() ? "no node has a result" : probe.note()),
+                    probe.note().isEmpty() ? ReportText.NO_RESULT : ServerClauses.cannotBeProbed(probe.note()),
                     surveys);
         }
         Map<HostPort, ServerStatus> known =
@@ -88,15 +76,21 @@ public record ReportedMaster(RegisteredCluster cluster, HostPort server) {
         KnownServers servers = new KnownServers(published(), known, view);
         if (server.equals(published())
                 || compared.equals(view.secondAddresses().getOrDefault(published(), published()))) {
-            return servers.isSameServer
-                    ? new Accepted(List.of())
-                    : reject("has lost transactions, or another server has its address");
+            return servers.isSameServer ? new Accepted(List.of()) : reject(ReportText.IS_ANOTHER_SERVER);
         }
         return PromotionDetector.objection(servers, compared)
                 .map(objection -> objection.isEvidence()
                         ? reject(objection.clause())
                         : withoutEvidence(objection.clause(), surveys))
-                .orElse(new Accepted(List.of()));
+                .orElseGet(() -> accept(PromotionDetector.missing(servers, compared)));
+    }
+
+    /** An asynchronous failover can lose the last transactions. Rejecting its server would only add an outage. */
+    private Result accept(GtidSet missing) {
+        return new Accepted(
+                missing.isEmpty()
+                        ? List.of()
+                        : List.of(published() + " " + ServerClauses.diverged(server, missing.toString())));
     }
 
     private HostPort published() {
@@ -111,7 +105,7 @@ public record ReportedMaster(RegisteredCluster cluster, HostPort server) {
     }
 
     private Result reject(String clause) {
-        return new Rejected(server + " " + clause + "; see " + Commands.show(cluster.alias()) + FORCE, false);
+        return new Rejected(ReportText.refused(cluster.alias(), server, clause), false);
     }
 
     /** @param clause why the nodes cannot judge the server */
@@ -126,15 +120,13 @@ public record ReportedMaster(RegisteredCluster cluster, HostPort server) {
                 .map(Map.Entry::getKey)
                 .findFirst();
         return writable.isPresent()
-                ? new Rejected(
-                        server + " " + clause + ", and the master " + writable.get()
-                                + " accepts writes; check the address" + FORCE,
-                        false)
-                : new Accepted(List.of(server + " " + clause
-                        + ", and was published unchecked; if it is the wrong server, publish the right one"));
+                ? new Rejected(ReportText.besideWritableMaster(server, clause, writable.get()), false)
+                : new Accepted(List.of(ReportText.unchecked(server, clause)));
     }
 
-    /** The servers that must not accept writes. If the published master is not monitored, any server may be behind it. */
+    /**
+     * The servers that must not accept writes. If the published master is not monitored, any server may be behind it.
+     */
     private List<HostPort> possibleMasters() {
         if (server.equals(published())) {
             return List.of();

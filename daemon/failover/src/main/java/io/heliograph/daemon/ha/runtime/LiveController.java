@@ -270,7 +270,9 @@ public final class LiveController implements AutoCloseable {
         return loop.ask(new Query.Names(cluster, statuses));
     }
 
-    /** See {@link Query.ProbeNow}. Completes on the controller's thread; empty if this node does not probe the server. */
+    /**
+     * See {@link Query.ProbeNow}. Completes on the controller's thread; empty if this node does not probe the server.
+     */
     public CompletableFuture<Map<HostPort, ProbeResult>> probeNow(String alias, HostPort server) {
         CompletableFuture<Map<HostPort, ProbeResult>> probed = new CompletableFuture<>();
         return loop.ask(new Query.ProbeNow(alias, server, probed::complete))

@@ -17,7 +17,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Generates {@code docs/reference/failover.md} from {@link Blocker.Kind}, {@link Prerequisite} and {@link Step.Type}. */
+/**
+ * Generates {@code docs/reference/failover.md} from {@link Blocker.Kind}, {@link Prerequisite} and {@link Step.Type}.
+ */
 class FailoverReferenceTest {
 
     @Test

@@ -175,12 +175,13 @@ TEXT
     printf '\nTo try a rebuild, install mariadb-backup, and start the quickstart again.\n'
     return
   fi
+  # the steps above freeze this server, so it is a replica afterwards
   cat <<TEXT
 
-A failure that needs a rebuild, while db2 is a replica:
+A failure that needs a rebuild, once $name is a replica:
 
-    demo sql db2 -e 'delete from shop.orders'   # an administrator is on the wrong server
-    heliograph rebuild orders ${address[2]}    # saves that errant transaction, and replaces db2's data with a copy
+    demo sql $name -e 'delete from shop.orders'   # an administrator is on the wrong server
+    heliograph rebuild orders $master    # saves that errant transaction, and replaces $name's data with a copy
 TEXT
 }
 

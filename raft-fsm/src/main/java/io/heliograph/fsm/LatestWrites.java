@@ -35,7 +35,9 @@ public final class LatestWrites {
         return newestStamp;
     }
 
-    /** Whether a later write with another intent concerns one of its subjects, a part of one, or the whole around one. */
+    /**
+     * Whether a later write with another intent concerns one of its subjects, a part of one, or the whole around one.
+     */
     boolean supersede(Stamped write) {
         if (write.stamp() < droppedStamp) {
             return true;

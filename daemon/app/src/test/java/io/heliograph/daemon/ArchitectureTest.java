@@ -142,7 +142,6 @@ class ArchitectureTest {
                 daemon.ha.reparent daemon.ha.status daemon.ha.control daemon.condition daemon.process daemon.text
             daemon.admin: kv net command fsm raft daemon.group daemon.auth daemon.config daemon.masters daemon.ha.model
                 daemon.ha.detect daemon.ha.explain daemon.ha.topology daemon.ha.roles daemon.ha.runtime daemon.json
-                daemon.condition
             daemon.json:
             daemon.health: command daemon.condition daemon.config daemon.delivery daemon.group daemon.ha.explain
                 daemon.ha.model daemon.ha.runtime daemon.json fsm kv net raft
@@ -163,7 +162,7 @@ class ArchitectureTest {
                 daemon.masters daemon.http.server daemon.json daemon.condition daemon.health
             daemon.http.v1: kv net command fsm raft daemon.group daemon.auth daemon.config daemon.delivery
                 daemon.masters daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology daemon.ha.plan
-                daemon.ha.rebuild daemon.ha.roles daemon.ha.status daemon.ha.control daemon.ha.runtime daemon.notify
+                daemon.ha.rebuild daemon.ha.roles daemon.ha.status daemon.ha.runtime daemon.notify
                 daemon.metrics daemon.http.server daemon.http.write daemon.admin daemon.json daemon.debug
                 daemon.condition daemon.health
             daemon.http.orchestrator: kv net command fsm raft daemon.group daemon.auth daemon.config daemon.masters

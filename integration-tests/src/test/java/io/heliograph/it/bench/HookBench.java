@@ -30,7 +30,9 @@ final class HookBench {
     private static final int SERVERS = 3;
     private static final int FROZEN_SAMPLES = 3;
 
-    /** Each promotion follows a pause of once to twice this length, so that it has no fixed place between two probes. */
+    /**
+     * Each promotion follows a pause of once to twice this length, so that it has no fixed place between two probes.
+     */
     private static final Duration PAUSE = Duration.ofMillis(400);
 
     /** Seconds from the start of the program that reports a promotion. */

@@ -196,6 +196,11 @@ public final class HeliographGroup implements AutoCloseable {
         links.onLinksTo(id, TcpRelay::heal);
     }
 
+    /** Lets this node connect to the others again, but not the reverse. */
+    public void healFrom(String id) {
+        links.onLinksFrom(id, TcpRelay::heal);
+    }
+
     /** Ends every cut, freeze and hang. */
     public void healAll() {
         links.onAll(TcpRelay::heal);

@@ -46,6 +46,10 @@ final class NodeLinks implements AutoCloseable {
         each(link -> link.to().equals(node), action);
     }
 
+    void onLinksFrom(String node, Consumer<TcpRelay> action) {
+        each(link -> link.from().equals(node), action);
+    }
+
     void onLinkBetween(String one, String other, Consumer<TcpRelay> action) {
         each(
                 link -> (link.from().equals(one) && link.to().equals(other))

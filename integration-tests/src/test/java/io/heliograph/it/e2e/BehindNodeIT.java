@@ -87,6 +87,20 @@ class BehindNodeIT {
         assertThat(heliograph("status", "dc1").stdout()).doesNotContain("no-quorum");
     }
 
+    @Test
+    void when_a_firewall_keeps_the_others_from_a_node_then_they_name_it_until_that_node_falls_silent() {
+        centres.group.cut("dc1");
+        centres.group.healFrom("dc1");
+        soon(() -> assertThat(
+                        heliograph("status --check", "dc1", "dc2").stdout().replaceAll("\\s+", " "))
+                .contains("Let dc2 connect to dc1", "A firewall must allow both directions"));
+
+        centres.group.cut("dc1");
+        soon(() -> assertThat(heliograph("status", "dc2").stdout())
+                .contains("dc1 does not respond")
+                .doesNotContain("firewall"));
+    }
+
     private static void expectCritical(String cause) {
         for (String id : List.of("dc2", "dc1")) {
             soon(() -> assertThat(heliograph("status", id).stdout())

@@ -50,6 +50,7 @@ class DisputedMasterIT {
                     .contains("orders is held", "dc1 has " + RIGHT, "dc2 has " + WRONG));
             assertThat(centres.consul("dc1").get(HEAD)).hasValue(RIGHT);
             assertThat(centres.consul("dc2").get(HEAD)).isEmpty();
+            assertThat(dc2.get("/health/master/orders/" + WRONG).status()).isEqualTo(503);
 
             CliResult publish = centres.group.cli(
                     "publish", "orders", RIGHT, "-e", dc1.httpUri().toString());

@@ -19,8 +19,8 @@ import javax.net.ssl.SSLContext;
 import org.awaitility.Awaitility;
 
 /**
- * An HTTP proxy in front of a node that holds every request of one method back until {@link #release}. It then forwards these requests,
- * and drops their responses, so that the client has to retry.
+ * An HTTP proxy in front of a node that holds every request of one method back until {@link #release}. It then forwards
+ * these requests, and drops their responses, so that the client has to retry.
  */
 final class HoldingRelay implements AutoCloseable {
     private final URI node;

@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The usual set-up without Heliograph, for comparison. The promotion script sends the master to all Consuls in
- * parallel, with a timeout and no retry. Once a minute, one observer publishes each server that is writable and has no source, as orchestrator
- * does for masters with the alias of the cluster; the last one wins. HAProxy has the same configuration as with
- * Heliograph.
+ * parallel, with a timeout and no retry. Once a minute, one observer publishes each server that is writable and has no
+ * source, as orchestrator does for masters with the alias of the cluster; the last one wins. HAProxy has the same
+ * configuration as with Heliograph.
  */
 final class CommonPractice implements Practice {
 

@@ -70,7 +70,7 @@ public final class HealthCollector {
             BooleanSupplier caughtUp,
             Supplier<List<ActiveCondition>> conditions) {}
 
-    private record Request(boolean omitsDigest) {}
+    private record Request(boolean omitsDigest, String sender) {}
 
     private record Response(
             MemberStatus.Node status,
@@ -94,6 +94,7 @@ public final class HealthCollector {
     private final Sources node;
     private final LiveController controller;
     private final LogProgress progress;
+    private final OneWayPeers peers;
     private final GroupQuery<Request, Response> query;
 
     /** What this node had applied at each recent query, by the monotonic clock; guarded by this. */
@@ -109,6 +110,7 @@ public final class HealthCollector {
         this.node = node;
         this.controller = controller;
         this.progress = new LogProgress(node.log(), node.configuration().raft().electionTimeout(), node.caughtUp());
+        this.peers = new OneWayPeers(node.log());
         this.query = new GroupQuery<>(
                 node.log(), NODE_QUERY, request -> CompletableFuture.completedFuture(respond(request)));
     }
@@ -122,17 +124,17 @@ public final class HealthCollector {
 
     /** Queries all members, and compares their states meanwhile. Never fails, and completes within two seconds. */
     public CompletableFuture<List<NodeHealth>> nodes() {
-        return survey(new Request(false), node.log().compareState()).thenApply(Survey::nodes);
+        return survey(false, node.log().compareState()).thenApply(Survey::nodes);
     }
 
     /** Judges everything after a new query, as in {@link #nodes}. */
     public CompletableFuture<Health> health() {
-        return survey(new Request(false), node.log().compareState()).thenApply(this::judge);
+        return survey(false, node.log().compareState()).thenApply(this::judge);
     }
 
     /** Queries all members for {@link #cached} and {@link #report}. Blocks for up to two seconds. */
     public void refresh() {
-        survey(new Request(true), CompletableFuture.completedFuture(true)).join();
+        survey(true, CompletableFuture.completedFuture(true)).join();
     }
 
     /** Judges everything by the members' last responses. It queries no node. */
@@ -164,7 +166,8 @@ public final class HealthCollector {
                         : List.of());
     }
 
-    private CompletableFuture<Survey> survey(Request request, CompletableFuture<?> comparison) {
+    private CompletableFuture<Survey> survey(boolean omitsDigest, CompletableFuture<?> comparison) {
+        Request request = new Request(omitsDigest, node.configuration().node().id());
         long started = System.nanoTime();
         NamedMasters.Cutoff cutoff = advanceCutoff();
         RaftStatus before = node.log().status();
@@ -174,6 +177,7 @@ public final class HealthCollector {
                     responses.values().stream().flatMap(Optional::stream).toList();
             progress.recordQuery(before, id -> received.stream()
                     .anyMatch(each -> each.status().id().equals(id)));
+            received.forEach(each -> peers.recordResponse(each.status().id()));
             List<ActiveCondition> own = ownConditions(received);
             List<NodeHealth> nodes = responses.entrySet().stream()
                     .map(each -> each.getValue()
@@ -209,6 +213,7 @@ public final class HealthCollector {
     }
 
     private Response respond(Request request) {
+        peers.recordRequest(request.sender, System.nanoTime());
         ReplicatedState state = node.machine().state();
         // read first, so that it includes no change that the lists of unconfirmed masters have yet to see
         Revision applied = state.lastRevision();
@@ -390,7 +395,7 @@ public final class HealthCollector {
                 .orElse(controller.dataCentreOf(id));
         return new NodeHealth(
                 new MemberStatus.Unreachable(id, false, dataCentre),
-                List.of(),
+                peers.conditionOf(id, System.nanoTime()).stream().toList(),
                 stores,
                 NodeHealth.Backlogs.UNKNOWN,
                 List.of(),

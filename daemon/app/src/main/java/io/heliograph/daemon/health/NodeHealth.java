@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * Judges one member and its stores.
  *
  * @param ownConditions what the node has found in its state, its files, its name resolution, its notifications and its
- *     probes
+ *     probes. If it does not respond, the cause, where that is known
  * @param externalStores the configured stores, and the missing stores that the log remembers. The node that collects
  *     the reports also lists the stores of nodes that are not members
  * @param leaderSettings the keys of the hooks and notifications that it has set; empty if it does not respond
@@ -89,6 +89,7 @@ public record NodeHealth(
 
     public List<Problem> problems() {
         Stream<Problem> ofNode = Stream.concat(outage().stream(), ownConditions.stream())
+                .distinct()
                 .map(each -> new Problem(Subject.node(id()), each));
         Stream<Problem> ofStores = status.stores().stream()
                 .filter(store -> isInService())
@@ -126,8 +127,10 @@ public record NodeHealth(
     private Optional<ActiveCondition> outage() {
         if (status instanceof MemberStatus.Unreachable) {
             Remedy remedy = Remedy.of("Check the machine of " + id() + ", its service heliograph, and the network.");
-            return Optional.of(
-                    ActiveCondition.of(Condition.NODE_DOWN, "the node " + id() + " does not respond", remedy));
+            return ownConditions.stream()
+                    .findFirst()
+                    .or(() -> Optional.of(
+                            ActiveCondition.of(Condition.NODE_DOWN, "the node " + id() + " does not respond", remedy)));
         }
         MemberStatus.Node node = (MemberStatus.Node) status;
         if (node.standing() == MembershipStatus.State.MEMBER

@@ -71,7 +71,7 @@ public final class SnapshotScheduler implements AutoCloseable {
         }
         snapshot().whenComplete((index, error) -> {
             if (error != null) {
-                LOG.warn("Snapshot after a change of master or configuration failed: {}; retrying", error.getMessage());
+                LOG.warn("Snapshot after a change of master or configuration failed: {}; retrying", error.toString());
                 schedule(RETRY);
             } else if (index < target) {
                 LOG.warn("Snapshot at index {} does not cover the change at {}; retrying", index, target);

@@ -290,6 +290,9 @@ class SeveralNodesTest {
                 .singleElement()
                 .asString()
                 .contains("found no current node", first.url(), "2026-01-02T03:04:05Z");
+
+        second.behind = "2026-01-02T03:09:00Z";
+        assertThat(run(command.split(" ")).err()).contains(second.url()).doesNotContain(first.url());
     }
 
     @Test

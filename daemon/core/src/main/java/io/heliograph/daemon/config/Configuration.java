@@ -79,8 +79,8 @@ public record Configuration(
      * @param id Id of this node, such as `dc1`. It must be listed in `raft.members`.
      * @param dataDir Directory for the Raft log, the snapshots and the internal store. Each node needs its own.
      * @param dataCentre Data centre of this node, spelled as in `--server HOST:PORT@DC`. Heliograph uses it to find the
-     *     node that can [fence a master](../how-to/hooks.md#fence-the-old-master) from within its data centre. The default is the node's
-     *     id.
+     *     node that can [fence a master](../how-to/hooks.md#fence-the-old-master) from within its data centre. The
+     *     default is the node's id.
      */
     public record Node(
             @Key(type = Key.NAME) String id,
@@ -213,11 +213,11 @@ public record Configuration(
     }
 
     /**
-     * Receivers of master changes and conditions ([on-call.md](../how-to/on-call.md#send-notifications)). The leader sends
-     * them, so set the same on every node.
+     * Receivers of master changes and conditions ([on-call.md](../how-to/on-call.md#send-notifications)). The leader
+     * sends them, so set the same on every node.
      *
-     * @param command Program that the leader runs for each [notification](../how-to/on-call.md#send-notifications). It gets the
-     *     event as JSON on standard input, and the event's fields as environment variables.
+     * @param command Program that the leader runs for each [notification](../how-to/on-call.md#send-notifications). It
+     *     gets the event as JSON on standard input, and the event's fields as environment variables.
      * @param url Webhook to which the leader posts each event as JSON.
      * @param form Format of the webhook's payload. `event` has all fields of the event, and each other format suits the
      *     service of that name.
@@ -473,8 +473,8 @@ public record Configuration(
     }
 
     /**
-     * @param keys One key of a custom [layout](../how-to/publish.md#key-layouts). `<name>` is the template of the key, and the value is the
-     *     template of its content.
+     * @param keys One key of a custom [layout](../how-to/publish.md#key-layouts). `<name>` is the template of the key,
+     *     and the value is the template of its content.
      * @param json Template of an additional key, which holds the master, the revision and the time as one JSON object.
      */
     record Layout(

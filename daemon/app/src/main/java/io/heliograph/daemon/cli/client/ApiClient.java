@@ -14,14 +14,16 @@ import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Deque;
-import java.util.HashSet;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -34,9 +36,10 @@ import org.jspecify.annotations.Nullable;
  * because responses about a node's stores are valid for that node only.
  *
  * <p>With several endpoints it first sends a liveness check: a hanging node accepts connections, and the outcome of a
- * write sent to it would be unknown. A node whose response says that it is behind is tried last. The client tries the
- * next endpoint when nothing was sent, when the node rejected the request because it has no quorum or has not caught
- * up, and, for reads, when no response arrived. It never retries a write whose outcome is unknown.
+ * write sent to it would be unknown. A node whose response says that it is behind is tried last, the most outdated one
+ * at the very end. The client tries the next endpoint when nothing was sent, when the node rejected the request because
+ * it has no quorum or has not caught up, and, for reads, when no response arrived. It never retries a write whose
+ * outcome is unknown.
  *
  * <p>Every write carries a <i>stamp</i>, the group's clock as a node has read it just before. With it, the group can
  * refuse a write that arrives after this client has given up, and after a later write.
@@ -84,6 +87,7 @@ public final class ApiClient {
     private final Duration timeout;
     private final Consumer<String> log;
     private final HttpTransport http;
+    private final Set<Endpoint> noted = ConcurrentHashMap.newKeySet();
     private @Nullable Endpoint current;
     private Consumer<String> notes = line -> {};
     private boolean prefersCurrentNode = true;
@@ -113,7 +117,7 @@ public final class ApiClient {
         return this;
     }
 
-    /** @param listener receives one line for each result that comes from a node which is behind */
+    /** @param listener receives one line for each node that gives a result although it is behind */
     public ApiClient noting(Consumer<String> listener) {
         notes = listener;
         return this;
@@ -204,23 +208,26 @@ public final class ApiClient {
         List<Endpoint> candidates = current == null ? endpoints : List.of(current);
         boolean hasChoice = candidates.size() > 1;
         candidates.forEach(endpoint -> endpoint.at(request.path())); // an invalid path is reported without any request
-        Deque<Endpoint> queue = new ArrayDeque<>(candidates);
-        Set<Endpoint> postponed = new HashSet<>();
+        List<Endpoint> queue = new ArrayList<>(candidates);
+        Map<Endpoint, String> behindSince = new HashMap<>();
         Stamp stamp = request.isWrite() ? recentStamp() : null;
         CliException failure = null;
         Runnable noteOfInsufficient = () -> {};
         Response insufficient = null;
         while (!queue.isEmpty()) {
-            Endpoint endpoint = queue.remove();
+            Endpoint endpoint = queue.remove(0);
             try {
                 boolean needsStamp = request.isWrite() && stamp == null;
                 if (hasChoice || needsStamp) {
                     long asked = System.nanoTime();
                     boolean isHurried = hasChoice && timeout.compareTo(LIVENESS_TIMEOUT) > 0;
                     RawResponse live = checkLiveness(endpoint, needsStamp, isHurried ? LIVENESS_TIMEOUT : timeout);
-                    if (hasChoice && isBehind(live) && postponed.add(endpoint)) {
+                    if (hasChoice && isBehind(live) && !behindSince.containsKey(endpoint)) {
                         log.accept(endpoint + " is behind");
+                        behindSince.put(endpoint, String.valueOf(live.headers().get(BEHIND)));
                         queue.add(endpoint);
+                        queue.sort(Comparator.<Endpoint, Boolean>comparing(behindSince::containsKey)
+                                .thenComparing(each -> behindSince.getOrDefault(each, ""), Comparator.reverseOrder()));
                         continue;
                     }
                     stamp = needsStamp ? share(Stamp.of(live, asked)) : stamp;
@@ -270,7 +277,7 @@ public final class ApiClient {
     }
 
     private void noteIfBehind(Endpoint endpoint, RawResponse raw) {
-        if (isBehind(raw)) {
+        if (isBehind(raw) && noted.add(endpoint)) {
             notes.accept("found no current node: " + endpoint + " has no quorum or is behind, so changes after "
                     + SafeText.line(String.valueOf(raw.headers().get(BEHIND))) + " may be missing");
         }
@@ -365,6 +372,7 @@ public final class ApiClient {
             }
             log.accept(endpoint + " responded with " + raw.status() + " to " + request.method() + " " + request.path());
             if (raw.status() == 404) {
+                current = endpoint;
                 noteIfBehind(endpoint, raw);
             }
             return raw;

@@ -74,6 +74,9 @@ public record HealthApi(LocalNode node, LiveController controller, Metrics metri
         }
         String alias = request.path("alias");
         RegisteredCluster cluster = node.cluster(alias);
+        if (node.delivery().holds().stream().anyMatch(hold -> hold.alias().equals(cluster.alias()))) {
+            return ApiResponse.text(503, "unknown: the nodes differ about this master\n");
+        }
         HostPort master = cluster.master().address();
         if (cluster.isWithdrawn()) {
             return ApiResponse.text(409, "not the master: there is none, since " + master + " is dead\n");

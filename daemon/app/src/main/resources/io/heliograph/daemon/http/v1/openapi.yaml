@@ -926,7 +926,7 @@ paths:
       responses:
         "200": { description: It is., content: { text/plain: { schema: { type: string } } } }
         "409": { description: Another one is., content: { text/plain: { schema: { type: string } } } }
-        "503": { description: "This node does not know: it has just started, or has had no quorum for ten election timeouts.", content: { text/plain: { schema: { type: string } } } }
+        "503": { description: "This node does not know: it has just started, has had no quorum for ten election timeouts, or holds the cluster.", content: { text/plain: { schema: { type: string } } } }
         default: { $ref: "#/components/responses/Problem" }
   /health/replica/{alias}/{server}:
     parameters: [{ $ref: "#/components/parameters/alias" }, { name: server, in: path, required: true, description: "host:port", schema: { type: string } }]

@@ -477,17 +477,17 @@ class HooksIT {
 
     @Test
     void when_an_operator_has_registered_debians_scope_then_only_a_failover_changes_its_master() throws Exception {
-        assertDone(publish("11-main", "127.0.15.5:5432"));
+        assertDone(publish("10-main", "127.0.15.5:5432"));
         try (FakePatroni patroni = new FakePatroni("127.0.15.6", 0, identifier(60, 2), 2, "127.0.15.6")) {
             Map<String, String> environment = Map.of("PATRONI_API", patroni.url());
 
-            assertThat(run(environment, "heliograph-patroni", patroni.address(), "on_start", "primary", "11-main")
+            assertThat(run(environment, "heliograph-patroni", patroni.address(), "on_start", "primary", "10-main")
                             .stderr())
                     .contains("belongs to another cluster");
-            assertMaster("11-main", "127.0.15.5:5432");
+            assertMaster("10-main", "127.0.15.5:5432");
 
-            assertDone(callback(patroni, "11-main"));
-            assertMaster("11-main", patroni.address());
+            assertDone(callback(patroni, "10-main"));
+            assertMaster("10-main", patroni.address());
         }
     }
 

@@ -125,7 +125,7 @@ record OrchestratorCommands(Main options) {
 
     private JsonNode submit() {
         String hint = hintOrNull() == null ? null : hint(SUBMIT);
-        ApiClient api = api();
+        ApiClient api = apiWithoutNotes();
         JsonNode written = write(api, "POST", (hint == null ? "/v1" : clusterPath(api, hint)) + "/submit", "");
         ArrayNode entries = ApiClient.texts(List.of());
         written.path("entries").forEach(entry -> entries.addObject()
@@ -135,7 +135,7 @@ record OrchestratorCommands(Main options) {
     }
 
     private JsonNode forget(String hint) {
-        ApiClient api = api();
+        ApiClient api = apiWithoutNotes();
         JsonNode cluster = clusterInfo(api, hint);
         String alias = cluster.path("ClusterAlias").asText();
         // After a failover, scripts call forget-cluster with the old master, which orchestrator lists as a separate
@@ -149,7 +149,7 @@ record OrchestratorCommands(Main options) {
     }
 
     private JsonNode setAlias(String hint, String alias) {
-        ApiClient api = api();
+        ApiClient api = apiWithoutNotes();
         options.printWarnings(write(
                 api,
                 "POST",
@@ -160,7 +160,7 @@ record OrchestratorCommands(Main options) {
 
     /** Transfers leadership to the first voter whose id or address contains the hint. */
     private JsonNode electLeader(String hint) {
-        ApiClient api = api();
+        ApiClient api = apiWithoutNotes();
         String id = api.get("/v1/members")
                 .valueStream()
                 .filter(member -> member.path("voting").asBoolean()
@@ -177,6 +177,11 @@ record OrchestratorCommands(Main options) {
                     : e;
         }
         return ok("Asynchronously yielded by hint " + hint, TextNode.valueOf(hint));
+    }
+
+    /** For a command that needs a leader. Without one it fails, and prints one line, as orchestrator-client does. */
+    private ApiClient apiWithoutNotes() {
+        return api().noting(line -> {});
     }
 
     /** The {@code /v1} path of the cluster that has this alias, name or server. */
@@ -224,7 +229,7 @@ record OrchestratorCommands(Main options) {
     }
 
     private JsonNode readLeader(String path, Predicate<JsonNode> hasLeader) {
-        JsonNode response = api().get(API + path, hasLeader);
+        JsonNode response = apiWithoutNotes().get(API + path, hasLeader);
         if (!hasLeader.test(response)) {
             throw new CliException(ExitCodes.NOT_REACHABLE, "the node cannot reach a leader; see heliograph status");
         }

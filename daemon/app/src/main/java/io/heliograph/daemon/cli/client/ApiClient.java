@@ -23,7 +23,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -87,7 +86,6 @@ public final class ApiClient {
     private final Duration timeout;
     private final Consumer<String> log;
     private final HttpTransport http;
-    private final Set<Endpoint> noted = ConcurrentHashMap.newKeySet();
     private @Nullable Endpoint current;
     private Consumer<String> notes = line -> {};
     private boolean prefersCurrentNode = true;
@@ -117,7 +115,7 @@ public final class ApiClient {
         return this;
     }
 
-    /** @param listener receives one line for each node that gives a result although it is behind */
+    /** @param listener receives one line for each result that comes from a node which is behind */
     public ApiClient noting(Consumer<String> listener) {
         notes = listener;
         return this;
@@ -277,7 +275,7 @@ public final class ApiClient {
     }
 
     private void noteIfBehind(Endpoint endpoint, RawResponse raw) {
-        if (isBehind(raw) && noted.add(endpoint)) {
+        if (isBehind(raw)) {
             notes.accept("found no current node: " + endpoint + " has no quorum or is behind, so changes after "
                     + SafeText.line(String.valueOf(raw.headers().get(BEHIND))) + " may be missing");
         }

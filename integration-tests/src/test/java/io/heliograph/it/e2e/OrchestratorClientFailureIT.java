@@ -199,8 +199,17 @@ class OrchestratorClientFailureIT {
                         1,
                         "heliograph: .*cannot reach a leader.*"),
                 () -> expectBothFail(single, 1, UNKNOWN_CLUSTER, SUBMIT, "-alias", "nosuch"));
-        expectBoth(single, "127.0.0.31:3306,orders\n127.0.0.32:3307,users\n", "clusters-alias");
-        expectBoth(single, "127.0.0.31:3306\n127.0.0.32:3307\n", "all-clusters-masters");
+        expectOutdatedRead(single, "127.0.0.31:3306,orders\n127.0.0.32:3307,users\n", "clusters-alias");
+        expectOutdatedRead(single, "127.0.0.31:3306\n127.0.0.32:3307\n", "all-clusters-masters");
         expectDone(single.script("api", "-path", "leader-check"), "\"Not leader\"\n");
+    }
+
+    /** The command prints what the script does, and says on stderr that it may be out of date. */
+    private static void expectOutdatedRead(OrchestratorClient client, String printed, String command) {
+        expectDone(client.script(command), printed);
+        CliResult result = client.command(command);
+        assertThat(result.stdout()).isEqualTo(printed);
+        assertThat(result.stderr()).matches("heliograph: found no current node: .*\n");
+        assertThat(result.exitCode()).isZero();
     }
 }

@@ -328,7 +328,7 @@ final class MemberLink {
         private void timedOut(long id, long sentNanos, Duration timeout) {
             boolean silent = receivedNanos - sentNanos < 0;
             if (fail(id, new TimeoutException("no response within " + timeout.toMillis() + " ms")) && silent) {
-                // a reset, because the kernel would go on retransmitting the request after its caller has given up
+                // a reset, because the kernel would keep retransmitting the request after its caller has timed out
                 channel.config().setOption(ChannelOption.SO_LINGER, 0);
                 channel.close();
             }

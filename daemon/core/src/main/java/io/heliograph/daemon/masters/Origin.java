@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  * @param arrivalNanos by {@link System#nanoTime}, no later than the request has reached this machine
  */
 public record Origin(OptionalLong stamp, long arrivalNanos) {
-    /** No caller gives up so soon. A write that is superseded by then has only lost a race. */
+    /** No caller times out so soon. A write that is superseded by then has only lost a race. */
     private static final Duration RACE = Duration.ofMillis(250);
 
     /** The time of the request. A caller cannot claim one in the future, which would block the writes of others. */

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * outcome is unknown.
  *
  * <p>Every write carries a <i>stamp</i>, the group's clock as a node has read it just before. With it, the group can
- * refuse a write that arrives after this client has given up, and after a later write.
+ * refuse a write that arrives after this client has timed out, and after a later write.
  */
 public final class ApiClient {
 

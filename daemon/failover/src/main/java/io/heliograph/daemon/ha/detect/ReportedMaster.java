@@ -38,7 +38,7 @@ public record ReportedMaster(RegisteredCluster cluster, HostPort server) {
     /** @param isFinal whether no further probe can change that */
     public record Rejected(String message, boolean isFinal) implements Result {}
 
-    /** The check goes on with new probes of these servers, for {@link ReportedMaster#after}. */
+    /** The check continues with new probes of these servers, for {@link ReportedMaster#after}. */
     public record NeedsProbes(List<HostPort> servers) implements Result {}
 
     /** The first step, which needs no probe. A server that is not monitored is never probed. */

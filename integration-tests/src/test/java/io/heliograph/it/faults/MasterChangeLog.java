@@ -2,6 +2,7 @@ package io.heliograph.it.faults;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 
 /**
@@ -12,7 +13,7 @@ final class MasterChangeLog {
     /** Number of master changes that a node keeps. A shorter list is complete. */
     static final int KEPT_PER_NODE = 1000;
 
-    private final TreeMap<Long, MasterChange> byRevision = new TreeMap<>();
+    private final TreeMap<Long, List<MasterChange>> byRevision = new TreeMap<>();
     private final Findings findings;
     private long completeFrom;
 
@@ -20,32 +21,40 @@ final class MasterChangeLog {
         this.findings = findings;
     }
 
-    /** Adds a list that a node returned, newest first. */
+    /** Adds a list that a node returned, newest first. Changes of different clusters can share a revision. */
     synchronized void add(String node, List<MasterChange> newestFirst) {
-        recordGap(newestFirst);
+        TreeMap<Long, List<MasterChange>> listed = new TreeMap<>();
         long later = Long.MAX_VALUE;
         for (MasterChange each : newestFirst) {
-            if (each.revision() >= later) {
+            List<MasterChange> entry = listed.computeIfAbsent(each.revision(), unused -> new ArrayList<>());
+            if (each.revision() > later
+                    || entry.stream().anyMatch(other -> other.alias().equals(each.alias()))) {
                 findings.add(Violation.other(node + " lists master changes out of order: revision " + each.revision()
                         + " comes after " + later));
             }
             later = each.revision();
-            MasterChange known = byRevision.putIfAbsent(each.revision(), each);
-            if (known != null && !known.equals(each)) {
-                findings.add(Violation.divergent(node + " lists " + each + " at the revision of " + known));
+            entry.add(each);
+        }
+        if (newestFirst.size() >= KEPT_PER_NODE) {
+            // the node may have kept only a part of the oldest revision
+            Map.Entry<Long, List<MasterChange>> oldest = listed.pollFirstEntry();
+            List<MasterChange> known = byRevision.get(oldest.getKey());
+            if (byRevision.isEmpty() || byRevision.lastKey() < oldest.getKey()) {
+                completeFrom = oldest.getKey() + 1;
+            } else if (known != null && !known.containsAll(oldest.getValue())) {
+                reportDivergence(node, oldest.getValue(), known);
             }
         }
+        listed.forEach((revision, changes) -> {
+            List<MasterChange> known = byRevision.putIfAbsent(revision, changes);
+            if (known != null && !known.equals(changes)) {
+                reportDivergence(node, changes, known);
+            }
+        });
     }
 
-    /** Records a gap if the oldest master change of a full list is newer than all known ones. */
-    private void recordGap(List<MasterChange> newestFirst) {
-        if (newestFirst.size() < KEPT_PER_NODE) {
-            return;
-        }
-        long oldest = newestFirst.get(newestFirst.size() - 1).revision();
-        if (byRevision.isEmpty() || byRevision.lastKey() < oldest) {
-            completeFrom = oldest;
-        }
+    private void reportDivergence(String node, List<MasterChange> changes, List<MasterChange> known) {
+        findings.add(Violation.divergent(node + " lists " + changes + " at the revision of " + known));
     }
 
     /** The revision from which the history is complete. */
@@ -54,6 +63,6 @@ final class MasterChangeLog {
     }
 
     synchronized List<MasterChange> all() {
-        return new ArrayList<>(byRevision.values());
+        return byRevision.values().stream().flatMap(List::stream).toList();
     }
 }

@@ -33,10 +33,10 @@ class MasterChangeLogTest {
     }
 
     @Test
-    void when_a_full_list_follows_a_gap_then_the_history_is_complete_from_its_oldest_change() {
+    void when_a_full_list_follows_a_gap_then_the_history_is_complete_after_its_oldest_revision() {
         log.add("dc1", List.of(change(2), change(1)));
         log.add("dc2", fullListUpTo(1_003));
-        assertThat(log.completeFrom()).isEqualTo(4);
+        assertThat(log.completeFrom()).isEqualTo(5);
     }
 
     @Test
@@ -44,6 +44,23 @@ class MasterChangeLogTest {
         log.add("dc1", List.of(change(1)));
         log.add("dc2", List.of(new MasterChange("faults1", "m0", "m9", "", 1)));
         assertThat(findings.count(Violation.Category.DIVERGENT)).isEqualTo(1);
+    }
+
+    @Test
+    void when_clusters_share_a_revision_then_every_node_must_list_all_of_them() {
+        List<MasterChange> batch = List.of(change(1), new MasterChange("faults2", "m0", "m9", "", 1));
+        log.add("dc1", batch);
+        log.add("dc2", batch);
+        assertThat(findings.all()).isEmpty();
+
+        log.add("dc3", List.of(change(1)));
+        assertThat(findings.count(Violation.Category.DIVERGENT)).isEqualTo(1);
+    }
+
+    @Test
+    void when_a_cluster_changes_twice_at_one_revision_then_it_is_reported() {
+        log.add("dc1", List.of(change(1), new MasterChange("faults1", "m1", "m9", "", 1)));
+        assertThat(findings.count(Violation.Category.OTHER)).isEqualTo(1);
     }
 
     @Test

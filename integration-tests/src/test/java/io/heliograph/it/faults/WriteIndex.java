@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Maps writes to revisions: those of acknowledged writes, and those seen in reads, lists and final states.
  *
- * <p>Each value is written only once in a run, so it identifies its write. Each write must have one revision, and each
- * revision one write.
+ * <p>Each value is written only once in a run, so it identifies its write. Each write must have one revision. Only
+ * publishes of different clusters may share one, because they can share a log entry.
  */
 final class WriteIndex {
     private final Map<String, Operation> byValue = new HashMap<>();
-    private final TreeMap<Long, Operation> byRevision = new TreeMap<>();
+    private final Map<Long, List<Operation>> byRevision = new HashMap<>();
     private final Map<Long, Long> revisions = new HashMap<>();
     private final List<Violation> violations = new ArrayList<>();
 
@@ -55,7 +55,7 @@ final class WriteIndex {
             violations.add(Violation.other("acknowledged without a revision: " + operation));
             return;
         }
-        Operation other = byRevision.putIfAbsent(operation.revision(), operation);
+        Operation other = claim(operation.revision(), operation);
         if (other != null) {
             violations.add(
                     Violation.lost("two acknowledged writes have the same revision: " + other + "; " + operation));
@@ -72,8 +72,8 @@ final class WriteIndex {
         if (write.outcome() == Outcome.REFUSED) {
             violations.add(Violation.other("refused, but written at revision " + revision + ": " + write));
         }
-        Operation holder = byRevision.putIfAbsent(revision, write);
-        if (holder != null && holder.id() != write.id()) {
+        Operation holder = claim(revision, write);
+        if (holder != null) {
             String text = "revision " + revision + " is " + holder + " and, in " + where + ", " + write;
             violations.add(holder.isCommitted() ? Violation.lost(text) : Violation.divergent(text));
         }
@@ -82,6 +82,25 @@ final class WriteIndex {
             violations.add(Violation.other(
                     "written twice: at revision " + known + " and, in " + where + ", at " + revision + ": " + write));
         }
+    }
+
+    /**
+     * Records the write at this revision, and returns another one there that cannot share it; null if there is none.
+     */
+    private @Nullable Operation claim(long revision, Operation write) {
+        List<Operation> holders = byRevision.computeIfAbsent(revision, unused -> new ArrayList<>());
+        for (Operation other : holders) {
+            boolean isBatch = other.kind() == Kind.PUBLISH
+                    && write.kind() == Kind.PUBLISH
+                    && !other.key().equals(write.key());
+            if (other.id() == write.id()) {
+                return null;
+            } else if (!isBatch) {
+                return other;
+            }
+        }
+        holders.add(write);
+        return null;
     }
 
     List<Violation> violations() {

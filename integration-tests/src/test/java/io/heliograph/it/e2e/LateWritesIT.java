@@ -26,7 +26,10 @@ class LateWritesIT {
 
     @BeforeAll
     static void start() {
-        group = HeliographGroup.builder().nodes("dc1", "dc2", "dc3").start();
+        group = HeliographGroup.builder()
+                .nodes("dc1", "dc2", "dc3")
+                .withRaftRelays()
+                .start();
         group.awaitNewestFormats();
     }
 

@@ -140,7 +140,7 @@ abstract class SqlServerContract {
                 Connection other = DriverManager.getConnection(admin().url(), admin().user(), admin().password());
                 Statement statement = other.createStatement()) {
             other.setAutoCommit(false);
-            statement.execute(script().startsWith("MariaDB") ? "lock table kv_store write" : "lock table kv_store");
+            statement.execute(script().startsWith("mysql") ? "lock table kv_store write" : "lock table kv_store");
 
             assertThat(deliver(store, cluster("a", 1))).isInstanceOf(StoreResult.Unavailable.class);
         }
@@ -170,7 +170,7 @@ abstract class SqlServerContract {
 
     @Test
     void when_a_permission_is_missing_then_the_write_is_rejected_and_the_table_is_named() throws Exception {
-        String account = script().startsWith("MariaDB") ? "'helio'@'%'" : "helio";
+        String account = script().startsWith("mysql") ? "'helio'@'%'" : "helio";
         admin().run("revoke update on kv_store from " + account);
         try (StoreAdapter store = open(OWNER)) {
             assertThat(deliver(store, cluster("a", 1)))

@@ -184,13 +184,16 @@ public final class PromotionDetector {
     }
 
     /**
-     * The addresses that detected promotions have replaced, newest first, since any other change or the return to one
-     * of them.
+     * The addresses that detected or reported promotions have replaced, newest first, since any other change or the
+     * return to one of them. Hooks give no reason, so a publish with one is the operator's choice of an address.
      */
     public static List<HostPort> replaced(ReplicatedState state, String alias) {
         List<HostPort> replaced = new ArrayList<>();
         for (MasterChange change : state.history().of(alias)) {
-            if (change.kind() == MasterChange.Kind.DETECTED && !replaced.contains(change.to())) {
+            boolean isPromotion = change.kind() == MasterChange.Kind.DETECTED
+                    || (change.kind() == MasterChange.Kind.PUBLISHED
+                            && change.reason().isEmpty());
+            if (isPromotion && !replaced.contains(change.to())) {
                 replaced.add(0, change.from());
             } else {
                 replaced.clear();

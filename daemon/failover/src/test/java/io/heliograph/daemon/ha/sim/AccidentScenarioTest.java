@@ -223,13 +223,10 @@ class AccidentScenarioTest extends OtherToolsScenario {
     }
 
     @Test
-    void when_a_hook_has_the_wrong_alias_then_the_other_clusters_master_is_not_published() {
+    void when_a_hook_has_the_wrong_alias_then_the_other_clusters_master_does_not_replace_a_working_one() {
         startWithoutGtids(4);
         tools.restore(db(4), tools.foreignData());
         await(120);
-        tools.report(db(4));
-        expectPublished(db(1));
-        loseMaster();
         tools.report(db(4));
         expectPublished(db(1));
     }

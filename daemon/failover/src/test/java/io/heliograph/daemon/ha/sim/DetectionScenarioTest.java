@@ -486,6 +486,22 @@ class DetectionScenarioTest extends OtherToolsScenario {
 
     @ParameterizedTest
     @ValueSource(strings = {MYSQL, MARIADB, POSTGRESQL})
+    void when_a_virtual_address_follows_a_reported_promotion_then_it_is_published_again(String version) {
+        start(cluster(version, 3).virtualAddress().unmonitored(1));
+        await(LONG);
+        loseMaster();
+        tools.promote(db(2));
+        tools.report(db(2));
+        await(5);
+        assertThat(sim.cluster().master().address()).isEqualTo(db(2).address());
+
+        sim.servers.reassignVirtualAddress(db(2));
+        await(10);
+        assertThat(sim.cluster().master().address()).isEqualTo(SimServers.VIRTUAL);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MYSQL, MARIADB, POSTGRESQL})
     void when_the_server_behind_a_virtual_address_is_restarted_after_a_failover_then_the_address_stays(String version) {
         for (int seconds : new int[] {0, 1, 2, 5}) {
             start(cluster(version, 3).virtualAddress().unmonitored(1));

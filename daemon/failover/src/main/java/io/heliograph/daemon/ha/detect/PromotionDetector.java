@@ -137,9 +137,16 @@ public final class PromotionDetector {
                         : new Objection(rejection.detail(), true));
     }
 
-    /** The replicas of a master that is not monitored show what that master had. */
+    /**
+     * For a server without a {@link #required} position. It is compared with the master's last known transactions, and
+     * with the master's replicas, which show what a master had that is not monitored.
+     */
     private Objection comparedWithReplicas(HostPort server) {
         ServerStatus status = view.get(server).server();
+        GtidSet missing = missing(servers, server);
+        if (!missing.isEmpty() || history(server).isReplaced()) {
+            return new Objection(ServerClauses.hasTooLittle(status.position(), missing), true);
+        }
         List<GtidSet> positions = servers
                 .others(other -> !other.equals(server)
                         && view.isReachable(other)

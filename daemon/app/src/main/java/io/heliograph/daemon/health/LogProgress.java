@@ -145,12 +145,7 @@ final class LogProgress {
         if (known == null || !known.isLasting || !known.leader.equals(followed(status))) {
             return Optional.empty();
         }
-        return Optional.of(ActiveCondition.of(
-                Condition.LEADER_UNREACHABLE,
-                "the leader " + known.leader + " reaches " + status.self() + ", but " + status.self()
-                        + " cannot connect to it, as behind a one-way firewall",
-                Remedy.of("Let " + status.self() + " connect to " + addressOf(known.leader)
-                        + ". A firewall must allow both directions.")));
+        return Optional.of(OneWayPeers.describe(log, Condition.LEADER_UNREACHABLE, "leader", known.leader));
     }
 
     private String addressOf(String id) {

@@ -48,17 +48,22 @@ final class OneWayPeers {
         if (queries == null || !isRecent(queries, nanos) || queries.lastNanos - queries.firstNanos <= LIMIT.toNanos()) {
             return Optional.empty();
         }
+        return Optional.of(describe(log, Condition.NODE_DOWN, "node", member));
+    }
+
+    /** @param role what the member is to this node */
+    static ActiveCondition describe(ReplicatedLog log, Condition kind, String role, String member) {
         String self = log.status().self();
         String address = log.member(member)
                 .map(GroupMember::raft)
                 .map(raft -> " at " + raft)
                 .orElse("");
-        return Optional.of(ActiveCondition.of(
-                Condition.NODE_DOWN,
-                "the node " + member + " reaches " + self + ", but " + self
+        return ActiveCondition.of(
+                kind,
+                "the " + role + " " + member + " reaches " + self + ", but " + self
                         + " cannot connect to it, as behind a one-way firewall",
                 Remedy.of("Let " + self + " connect to " + member + address
-                        + ". A firewall must allow both directions.")));
+                        + ". A firewall must allow both directions."));
     }
 
     private static boolean isRecent(Queries queries, long nanos) {

@@ -133,15 +133,15 @@ public final class PromotionDetector {
         return Optional.ofNullable(detector.rejection(server))
                 .map(rejection -> rejection.condition() == Condition.DATA_CHANGED
                                 && detector.required(server).stream().allMatch(GtidSet::isEmpty)
-                        ? detector.comparedWithReplicas(server)
+                        ? detector.comparedWithoutRequiredPosition(server)
                         : new Objection(rejection.detail(), true));
     }
 
     /**
-     * For a server without a {@link #required} position. It is compared with the master's last known transactions, and
-     * with the master's replicas, which show what a master had that is not monitored.
+     * Compares a server with the master's last known transactions, and with the master's replicas, which show what a
+     * master had that is not monitored.
      */
-    private Objection comparedWithReplicas(HostPort server) {
+    private Objection comparedWithoutRequiredPosition(HostPort server) {
         ServerStatus status = view.get(server).server();
         GtidSet missing = missing(servers, server);
         if (!missing.isEmpty() || history(server).isReplaced()) {
@@ -413,10 +413,13 @@ public final class PromotionDetector {
         return required.isEmpty() ? recorded : required;
     }
 
-    /** The more recent of a server's remembered status and its status in the Raft log. */
+    /**
+     * The more recent of a server's remembered status and its status in the Raft log. A node that has not reported may
+     * have logged a later status of the same process.
+     */
     private ServerStatus last(HostPort server, ServerStatus remembered) {
         ServerStatus before = servers.known.getOrDefault(server, ServerStatus.UNKNOWN);
-        return remembered.continues(before) ? remembered : before;
+        return remembered.continues(before) && remembered.executed().contains(before.position()) ? remembered : before;
     }
 
     /**

@@ -2,6 +2,8 @@ package io.heliograph.daemon.ha.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.Command;
+import io.heliograph.command.Master;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.explain.Advice;
@@ -498,6 +500,29 @@ class DetectionScenarioTest extends OtherToolsScenario {
         sim.servers.reassignVirtualAddress(db(2));
         await(10);
         assertThat(sim.cluster().master().address()).isEqualTo(SimServers.VIRTUAL);
+    }
+
+    @Test
+    void when_a_servers_own_address_is_published_with_a_reason_then_the_virtual_address_does_not_return() {
+        start(cluster(MARIADB, 3).virtualAddress().unmonitored(1));
+        await(LONG);
+        loseMaster();
+        tools.promote(db(2));
+        tools.promotions.onReported(db(2));
+        sim.operator.commit(new Command.SetMaster(
+                Simulation.ALIAS,
+                Simulation.PREFIX,
+                new Master(db(2).address(), "", ""),
+                null,
+                false,
+                "the load balancer is retired",
+                sim.leader().wallMillis(),
+                0));
+
+        sim.servers.reassignVirtualAddress(db(2));
+        await(5);
+
+        assertThat(sim.cluster().master().address()).isEqualTo(db(2).address());
     }
 
     @ParameterizedTest

@@ -230,7 +230,9 @@ final class PromotionHistory {
         ClusterStatus status = sim.status();
         if (NEEDS_OPERATOR.contains(status.condition()) && sim.master() == master) {
             tools.acknowledge();
-        } else if (sim.master() != master && status.condition() != Condition.NONE && isDoubtful) {
+        } else if ((sim.master() != master || status.condition() == Condition.MASTER_UNMONITORED)
+                && status.condition() != Condition.NONE
+                && isDoubtful) {
             tools.run("publish orders " + address);
         }
         sim.expect(

@@ -223,12 +223,16 @@ final class Promotions {
         }
     }
 
-    /** Applications may be unable to reach a server's own address. */
+    /**
+     * Applications may be unable to reach a server's own address. The nodes cannot identify a server that they do not
+     * monitor, and show a condition instead.
+     */
     private void checkVirtualAddress(SimServer published, boolean isInUse, boolean isHealthy) {
         boolean isUseful = sim.servers.get(SimServers.VIRTUAL) == published
                 && !sim.servers.isDown(SimServers.VIRTUAL)
                 && isSeenByAll(published)
-                && sim.log.leader() != null;
+                && sim.log.leader() != null
+                && (sim.leader().status() == null || sim.status().condition() != Condition.MASTER_UNMONITORED);
         unusedMillis = isUseful && !isInUse ? unusedMillis + TICK_MILLIS : 0;
         sim.check(unusedMillis < RETURN_MILLIS, "the virtual address leads to " + published + ", and is not published");
         acceptedMillis = isUseful && isInUse && isHealthy && isAccepted() ? acceptedMillis + TICK_MILLIS : 0;

@@ -245,6 +245,7 @@ public sealed interface Command {
      * @param cooldownMillis the cooldown that begins if an automatic failover changes the master; 0 for none
      * @param process the candidate as the leader has read it. The plan has judged its data, so the monitor must not
      *     distrust it for a loss in an earlier restart. Null keeps its recorded identity
+     * @param outcome for the history; null below {@link LossOutcome#LEVEL}, and if the master stays
      */
     record PromoteMaster(
             long reparent,
@@ -253,7 +254,8 @@ public sealed interface Command {
             boolean hasOldMasterReturned,
             List<Step> steps,
             long cooldownMillis,
-            @Nullable KnownServer process)
+            @Nullable KnownServer process,
+            @Nullable LossOutcome outcome)
             implements Command {
         public PromoteMaster {
             steps = List.copyOf(steps);

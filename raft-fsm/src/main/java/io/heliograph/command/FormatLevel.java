@@ -28,7 +28,10 @@ public final class FormatLevel {
                     "heliograph.log.Command.stamped", Command.Stamped.LEVEL,
                     "heliograph.log.Refused.superseded", Command.Stamped.LEVEL,
                     "heliograph.log.GroupState.latest_writes", Command.Stamped.LEVEL,
-                    "heliograph.log.GroupState.dropped_stamp", Command.Stamped.LEVEL));
+                    "heliograph.log.GroupState.dropped_stamp", Command.Stamped.LEVEL,
+                    "heliograph.log.PromoteMaster.outcome", LossOutcome.LEVEL,
+                    "heliograph.log.MasterChange.outcome_at_promotion", LossOutcome.LEVEL,
+                    "heliograph.log.ServerState.displacement", ServerState.Displacement.LEVEL));
 
     private FormatLevel() {}
 

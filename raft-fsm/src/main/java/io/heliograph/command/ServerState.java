@@ -18,7 +18,8 @@ public record ServerState(
         UnseenAcks unseenAcks,
         Replacement replacement,
         PendingWork pending,
-        Data data) {
+        Data data,
+        @Nullable Displacement displacement) {
 
     /** The state of a server about which nothing is recorded. */
     public static final ServerState INITIAL = new ServerState(
@@ -28,7 +29,8 @@ public record ServerState(
             UnseenAcks.NONE,
             Replacement.NONE,
             new PendingWork(Rejoin.NONE, false, false, false),
-            new Data(Completeness.COMPLETE, NoLossProof.UNPROVEN, MissingSchemas.NOT_COMPARED, null));
+            new Data(Completeness.COMPLETE, NoLossProof.UNPROVEN, MissingSchemas.NOT_COMPARED, null),
+            null);
 
     /**
      * @param id its {@code server_uuid} on MySQL, or {@code server_id} on MariaDB; empty until a leader has compared it
@@ -86,6 +88,20 @@ public record ServerState(
         /** No leader has seen it read-only since it was replaced. */
         UNFENCED,
         FENCED
+    }
+
+    /**
+     * Marks an old master that a publication has replaced, without a reparent. Unlike a {@link Replacement}, it may be
+     * the real master, and the published one a copy. So it is fenced only on evidence, and neither rejoins nor is
+     * rebuilt. The mark ends when it replicates.
+     */
+    public enum Displacement {
+        DUE,
+        /** A leader may have made it read-only. If it is published again, the leader undoes that. */
+        FENCED;
+
+        /** The {@link FormatLevel} from which the state machine sets it. */
+        public static final int LEVEL = 2;
     }
 
     /**
@@ -346,6 +362,19 @@ public record ServerState(
         return replacement != Replacement.NONE;
     }
 
+    public boolean isDisplaced() {
+        return displacement != null;
+    }
+
+    /** Whether it was the master, and has not replicated since. Also true of a master whose fence is to be undone. */
+    public boolean isOldMaster() {
+        return isReplaced() || isDisplaced();
+    }
+
+    public ServerState withDisplacement(@Nullable Displacement next) {
+        return new ServerState(identity, verdict, semiSyncRole, unseenAcks, replacement, pending, data, next);
+    }
+
     public boolean isUnfenced() {
         return replacement == Replacement.UNFENCED;
     }
@@ -372,7 +401,7 @@ public record ServerState(
 
     /** Whether the leader must reconcile its cluster even without automatic failover. */
     boolean hasPendingWork() {
-        return isReplaced()
+        return isOldMaster()
                 || isUnchecked()
                 || awaitsRepair()
                 || mustRejoin()
@@ -483,30 +512,30 @@ public record ServerState(
     }
 
     private ServerState with(Identity next) {
-        return new ServerState(next, verdict, semiSyncRole, unseenAcks, replacement, pending, data);
+        return new ServerState(next, verdict, semiSyncRole, unseenAcks, replacement, pending, data, displacement);
     }
 
     public ServerState with(Verdict next) {
-        return new ServerState(identity, next, semiSyncRole, unseenAcks, replacement, pending, data);
+        return new ServerState(identity, next, semiSyncRole, unseenAcks, replacement, pending, data, displacement);
     }
 
     private ServerState with(SemiSyncRole next) {
-        return new ServerState(identity, verdict, next, unseenAcks, replacement, pending, data);
+        return new ServerState(identity, verdict, next, unseenAcks, replacement, pending, data, displacement);
     }
 
     private ServerState with(UnseenAcks next) {
-        return new ServerState(identity, verdict, semiSyncRole, next, replacement, pending, data);
+        return new ServerState(identity, verdict, semiSyncRole, next, replacement, pending, data, displacement);
     }
 
     public ServerState with(Replacement next) {
-        return new ServerState(identity, verdict, semiSyncRole, unseenAcks, next, pending, data);
+        return new ServerState(identity, verdict, semiSyncRole, unseenAcks, next, pending, data, displacement);
     }
 
     private ServerState with(PendingWork next) {
-        return new ServerState(identity, verdict, semiSyncRole, unseenAcks, replacement, next, data);
+        return new ServerState(identity, verdict, semiSyncRole, unseenAcks, replacement, next, data, displacement);
     }
 
     private ServerState with(Data next) {
-        return new ServerState(identity, verdict, semiSyncRole, unseenAcks, replacement, pending, next);
+        return new ServerState(identity, verdict, semiSyncRole, unseenAcks, replacement, pending, next, displacement);
     }
 }

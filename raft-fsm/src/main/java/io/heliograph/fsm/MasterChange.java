@@ -1,5 +1,6 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.LossOutcome;
 import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Step;
 import io.heliograph.kv.Revision;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param timeline of a switchover or failover, unless {@link MasterHistory} has dropped it; otherwise empty
  * @param loss null until the old master of a failover has returned
  * @param lossRevision the {@link Revision#value} of the log entry that has last recorded the loss; 0 without one
+ * @param outcomeAtPromotionOrNull see {@link #outcomeAtPromotion}; null unless a reparent has recorded it
  */
 public record MasterChange(
         String alias,
@@ -32,15 +34,64 @@ public record MasterChange(
         String by,
         List<Step> timeline,
         @Nullable MeasuredLoss loss,
-        long lossRevision) {
+        long lossRevision,
+        @Nullable LossOutcome outcomeAtPromotionOrNull) {
+
+    /** What this change has lost, by all evidence so far. */
+    public LossOutcome outcome() {
+        return loss == null ? outcomeAtPromotion() : outcomeAtPromotion().after(loss);
+    }
+
+    /** What was known when the new master was published. */
+    public LossOutcome outcomeAtPromotion() {
+        if (outcomeAtPromotionOrNull != null) {
+            return outcomeAtPromotionOrNull;
+        }
+        return switch (kind) {
+            case PUBLISHED, DETECTED -> new LossOutcome.Unknown(LossOutcome.Cause.OTHER_TOOL);
+            case SWITCHOVER -> new LossOutcome.Kept(true);
+            case FAILOVER -> timeline.isEmpty()
+                            || Step.first(Step.Type.DATA_LOSS, timeline).isPresent()
+                    ? new LossOutcome.Unknown(LossOutcome.Cause.NOT_RECORDED)
+                    : new LossOutcome.Kept(false);
+        };
+    }
 
     MasterChange with(List<Step> steps) {
-        return new MasterChange(alias, kind, from, to, reason, revision, decidedAt, by, steps, loss, lossRevision);
+        return new MasterChange(
+                alias,
+                kind,
+                from,
+                to,
+                reason,
+                revision,
+                decidedAt,
+                by,
+                steps,
+                loss,
+                lossRevision,
+                outcomeAtPromotionOrNull);
     }
 
     MasterChange with(MeasuredLoss measured, Revision recorded) {
         return new MasterChange(
-                alias, kind, from, to, reason, revision, decidedAt, by, timeline, measured, recorded.value());
+                alias,
+                kind,
+                from,
+                to,
+                reason,
+                revision,
+                decidedAt,
+                by,
+                timeline,
+                measured,
+                recorded.value(),
+                outcomeAtPromotionOrNull);
+    }
+
+    MasterChange with(LossOutcome outcome) {
+        return new MasterChange(
+                alias, kind, from, to, reason, revision, decidedAt, by, timeline, loss, lossRevision, outcome);
     }
 
     /** How the master was changed. */

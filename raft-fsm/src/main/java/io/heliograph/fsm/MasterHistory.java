@@ -4,10 +4,13 @@ import io.heliograph.command.Command.RecordLoss;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.kv.Revision;
+import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +62,11 @@ public final class MasterHistory {
         return current.byAlias().getOrDefault(alias, List.of());
     }
 
+    /** Returns the last change of a cluster in which this server was the old master. */
+    public Optional<MasterChange> lastReplacing(String alias, HostPort server) {
+        return of(alias).stream().filter(change -> change.from().equals(server)).reduce((earlier, later) -> later);
+    }
+
     /** Returns a hash over the entries and their order. It encodes only those that have changed since the last call. */
     long hash() {
         IdentityHashMap<MasterChange, Long> current = new IdentityHashMap<>(history.size());
@@ -74,11 +82,16 @@ public final class MasterHistory {
 
     /** Copies the timeline of a reparent to its entry, if it has changed the master. */
     void update(String alias, Reparent reparent) {
+        update(alias, reparent, change -> change.with(reparent.timeline()));
+    }
+
+    /** Changes the entry of a reparent, if that has changed the master. */
+    void update(String alias, Reparent reparent, UnaryOperator<MasterChange> change) {
         List<MasterChange> next = draft();
         for (int i = next.size() - 1; i >= 0 && next.get(i).revision().index() > reparent.id(); i--) {
             // any other change of this cluster's master would have ended the reparent
             if (next.get(i).alias().equals(alias) && next.get(i).to().equals(reparent.to())) {
-                next.set(i, next.get(i).with(reparent.timeline()));
+                next.set(i, change.apply(next.get(i)));
                 return;
             }
         }

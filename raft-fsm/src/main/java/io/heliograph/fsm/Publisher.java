@@ -3,6 +3,7 @@ package io.heliograph.fsm;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Reparent;
+import io.heliograph.command.ServerState.Displacement;
 import io.heliograph.fsm.CommandResult.Done;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
@@ -110,6 +111,9 @@ final class Publisher {
                             known.orElseThrow().master().address(),
                             command.master().address(),
                             next.servers()));
+            if (now.level() >= Displacement.LEVEL && next.policy().isAutomatic()) {
+                next = withDisplacement(known.orElseThrow(), next);
+            }
         }
         List<String> heads = new ArrayList<>();
         WriteSet set = publish(now, next, command.decidedAt(), heads);
@@ -127,7 +131,8 @@ final class Publisher {
                             by,
                             reparent == null ? List.of() : reparent.timeline(),
                             null,
-                            0));
+                            0,
+                            null));
         }
         publishedHeads.addAll(heads);
         // an inherited revision can be older than the list's. The leader of a restored group publishes each list again
@@ -138,6 +143,18 @@ final class Publisher {
             masterChanges.add(revision.index());
         }
         return new Done(revision, true, set.entries());
+    }
+
+    /** Marks the old master. The new one keeps the mark of its own fence, for the leader to undo. */
+    private static RegisteredCluster withDisplacement(RegisteredCluster before, RegisteredCluster after) {
+        HostPort master = after.master().address();
+        boolean wasFenced = before.roles().of(master).displacement() == Displacement.FENCED;
+        return after.withRoles(after.roles()
+                .with(master, its -> its.withDisplacement(wasFenced ? Displacement.FENCED : null))
+                .with(
+                        before.master().address(),
+                        its -> its.isDisplaced() ? its : its.withDisplacement(Displacement.DUE))
+                .retaining(after.servers()));
     }
 
     /** The stores may still have the keys of a removed cluster with this alias. Its master is the former master. */

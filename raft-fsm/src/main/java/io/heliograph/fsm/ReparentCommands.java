@@ -14,6 +14,7 @@ import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.FailoverRestrictions.CooldownCause;
 import io.heliograph.command.KnownServer;
+import io.heliograph.command.LossOutcome;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Reparent.Fact;
@@ -167,6 +168,10 @@ final class ReparentCommands {
                 next.with(List.of(published)),
                 next.isFailover() ? MasterChange.Kind.FAILOVER : MasterChange.Kind.SWITCHOVER,
                 next.by());
+        LossOutcome outcome = command.outcome();
+        if (outcome != null) {
+            now.history().update(set.alias(), next, change -> change.with(outcome));
+        }
         // keep the identities: the old master can return after weeks, or another server at its address
         Monitoring monitoring = cluster.monitoring().orElseThrow();
         List<HostPort> replaced = Stream.concat(

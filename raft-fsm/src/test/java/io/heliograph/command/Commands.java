@@ -112,7 +112,8 @@ final class Commands {
                                                     3, IPV6.address(), "1700000001", "0-1:1-8", "earlier", true),
                                             new Rebuild.Progress(5, 6),
                                             new Reparent.Wait("no-donor", null, "why", Remedy.of("do", "run")),
-                                            List.of(new Step(1_700_000_000_000L, Step.Type.SAVED, "file"))))),
+                                            List.of(new Step(1_700_000_000_000L, Step.Type.SAVED, "file")))),
+                            null),
                     IPV6.address(),
                     ServerState.INITIAL
                             .with(new Verdict.Unchecked("0-2:5-7"))
@@ -181,7 +182,8 @@ final class Commands {
                 true,
                 REPARENT.timeline(),
                 3_600_000,
-                new KnownServer(IPV4.address(), "1700000000", 12, 0, "7:1-9", "6:1-4")));
+                new KnownServer(IPV4.address(), "1700000000", 12, 0, "7:1-9", "6:1-4"),
+                null));
         examples.add(new AdvanceReparent(
                 "orders", 7, Reparent.Phase.DONE, REPARENT.progress(), REPARENT.timeline(), List.of(IPV4.address())));
         examples.add(new AbortReparent(
@@ -335,7 +337,7 @@ final class Commands {
                                         reparents.map(Reparent::timeline),
                                         Arbitraries.longs())
                                 .as((reparentId, set, state, hasReturned, timeline, cooldown) -> new PromoteMaster(
-                                        reparentId, set, state, hasReturned, timeline, cooldown, null))),
+                                        reparentId, set, state, hasReturned, timeline, cooldown, null, null))),
                 Map.entry(
                         Command.ReleaseFailovers.class,
                         Combinators.combine(names().list().ofMaxSize(3), Arbitraries.longs())

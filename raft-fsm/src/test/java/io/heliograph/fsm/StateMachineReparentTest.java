@@ -84,6 +84,7 @@ class StateMachineReparentTest {
                 hasOldMasterReturned,
                 List.of(),
                 cluster().policy().timing().cooldownAfterFailoverMillis(false, 0),
+                null,
                 null);
     }
 
@@ -337,6 +338,7 @@ class StateMachineReparentTest {
                 false,
                 List.of(new Step(1100, Step.Type.CANDIDATE_CHOSEN, "")),
                 cluster().policy().timing().cooldownAfterFailoverMillis(false, 0),
+                null,
                 null));
         advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));
         advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));

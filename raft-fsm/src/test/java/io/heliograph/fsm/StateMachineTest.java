@@ -104,7 +104,8 @@ class StateMachineTest {
                         "",
                         List.of(),
                         null,
-                        0));
+                        0,
+                        null));
         assertThat(m.events)
                 .containsExactly("changed mysql/master/orders 1", "changed mysql/master/orders 2", "masterChanged 2");
     }

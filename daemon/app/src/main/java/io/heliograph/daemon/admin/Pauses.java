@@ -90,8 +90,8 @@ public final class Pauses {
         WriteOutcome outcome = service.append(new Command.Acknowledge(cluster.alias(), null));
         List<HostPort> unreviewed = cluster.roles().all(ServerState::hasUnreviewedLoss);
         if (!unreviewed.isEmpty() && outcome instanceof WriteOutcome.Committed done) {
-            return done.with(List.of(
-                    "this has also ended the problem lost-writes: " + ConditionText.releasedCommits(unreviewed)));
+            return done.with(
+                    List.of("this has also ended the problem lost-writes: " + ConditionText.lostWrites(unreviewed)));
         }
         return hasExpired && outcome instanceof WriteOutcome.Committed ? WriteOutcome.Committed.UNCHANGED : outcome;
     }

@@ -66,7 +66,8 @@ class MetricsTest {
                 by,
                 java.util.List.of(),
                 null,
-                0);
+                0,
+                null);
     }
 
     @Test
@@ -88,7 +89,18 @@ class MetricsTest {
         List<Step> timeline =
                 List.of(new Step(0, Step.Type.WRITES_STOPPED, ""), new Step(outageMillis, Step.Type.PROMOTED, ""));
         return new MasterChange(
-                "orders", MasterChange.Kind.FAILOVER, server, server, "", Revision.NONE, 0, "", timeline, null, 0);
+                "orders",
+                MasterChange.Kind.FAILOVER,
+                server,
+                server,
+                "",
+                Revision.NONE,
+                0,
+                "",
+                timeline,
+                null,
+                0,
+                null);
     }
 
     @Test

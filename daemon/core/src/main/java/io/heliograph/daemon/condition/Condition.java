@@ -16,6 +16,7 @@ public enum Condition {
     WRITES_BLOCKED(Impact.WRITES_HANG, "has a master that cannot commit"),
     UNCONFIRMED_MASTER(Impact.NO_WRITES, "needs you to confirm its master"),
     COMMITTING_ALONE(Impact.ONE_COPY, "can lose writes"),
+    NEIGHBOUR_ACKS(Impact.ONE_DATA_CENTRE, "can lose writes with its data centre"),
     LOST_WRITES(Impact.MISSING_WRITES, "may have lost acknowledged writes"),
     MASTER_UNMONITORED(Impact.NO_FAILOVER, "has a master that is not monitored"),
     STANDBY_CLUSTER(Impact.NONE, "replicates from another cluster"),

@@ -13,6 +13,8 @@ public enum Impact {
     NO_CONNECTIONS(Severity.CRITICAL, "Applications cannot open new connections to the master."),
     UNKNOWN(Severity.CRITICAL, "The nodes cannot tell whether applications can write."),
     ONE_COPY(Severity.CRITICAL, "Applications can write, but their newest writes exist only on the master."),
+    ONE_DATA_CENTRE(
+            Severity.CRITICAL, "Applications can write, but their newest writes may exist in only one data centre."),
     NO_NEW_MASTERS(Severity.CRITICAL, "Applications keep their current masters. They would not learn of a new one."),
     MISSING_WRITES(Severity.CRITICAL, "Writes that applications saw succeed may be missing on the master."),
     BRIEF_OUTAGE(Severity.WARNING, "Writes fail until the new master is writable."),

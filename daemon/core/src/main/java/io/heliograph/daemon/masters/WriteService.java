@@ -624,7 +624,8 @@ public final class WriteService {
                             promote.hasOldMasterReturned(),
                             promote.steps(),
                             promote.cooldownMillis(),
-                            promote.process()),
+                            promote.process(),
+                            promote.outcome()),
                     executor);
         }
         return command instanceof SetDetectedMaster detected

@@ -43,6 +43,22 @@ public sealed interface Inspection<T> {
      */
     record ReadTables() implements Inspection<Tables> {}
 
+    /** Removes a measure, if the server still has it. */
+    record Lift(Measure measure) implements Inspection<Boolean> {}
+
+    /** Whether a MySQL master is in the middle of sending an event to a replica. */
+    record IsSending() implements Inspection<Boolean> {}
+
+    /**
+     * Disconnects the users whose commits wait on a writable semi-sync master, and returns the number of connections.
+     * No client sees such a commit succeed. MySQL keeps the commits waiting, and gets the {@link Measure#LOGIN_GATE}.
+     * MariaDB completes them.
+     */
+    record DisconnectWaitingUsers() implements Inspection<Integer> {}
+
+    /** Commits a transaction that changes no data on a writable master. Its ACK covers all earlier commits. */
+    record RequestAck() implements Inspection<Boolean> {}
+
     /** Inspects the recipient or a donor of a rebuild. */
     record ReadCopyFacts() implements Inspection<CopyFacts> {}
 }

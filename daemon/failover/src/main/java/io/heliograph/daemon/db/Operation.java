@@ -2,6 +2,7 @@ package io.heliograph.daemon.db;
 
 import io.heliograph.net.HostPort;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +25,29 @@ public sealed interface Operation<T> {
      * Makes a former master read-only, and kills its clients, without acknowledging the commits that wait for a
      * semi-sync ACK. Fails if it still commits. Returns {@link ServerStatus#commitsWithoutAck} from just before
      * its first kill, or -1.
+     *
+     * @param blocksAllUsers whether MariaDB first gets the {@link Measure#COMMIT_BLOCK}, unless its commits wait anyway
      */
-    record Fence() implements Operation<Long> {}
+    record Fence(boolean blocksAllUsers) implements Operation<Long> {
+        /** For a server that may be the master again. */
+        public Fence() {
+            this(false);
+        }
+    }
+
+    /** Sets the {@link Measure#PERSISTED_FENCE}, unless the operator has persisted the same. */
+    record PersistFence() implements Operation<Boolean> {}
+
+    /**
+     * Replaces the {@link Measure#REPLICA_BAR} of a master. It leaves out each replica whose host is also that of
+     * another replica, or of a dump thread. Returns false if that leaves none.
+     */
+    record BarReplicas(List<HostPort> replicas, List<HostPort> otherReplicas) implements Operation<Boolean> {
+        /** Eight characters, by which the master's status shows that this operation is in effect. */
+        public String fingerprint() {
+            return HexFormat.of().toHexDigits((replicas + " " + otherReplicas).hashCode());
+        }
+    }
 
     /** Kills the clients of a read-only server, again and again for up to a second, while its GTID position moves. */
     record DisconnectClients() implements Operation<Boolean> {}
@@ -56,7 +78,7 @@ public sealed interface Operation<T> {
     record StopClone() implements Operation<Boolean> {}
 
     /**
-     * Removes the replication source, enables semi-sync as a master, and makes the server writable.
+     * Removes the replication source, enables semi-sync as a master, lifts a fence, and makes the server writable.
      *
      * @param requiredAcks 0 for asynchronous replication
      * @param replicaWait how long to wait for that many semi-sync replicas before the last step. If they do not come,

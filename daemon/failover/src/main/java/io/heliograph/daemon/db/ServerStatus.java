@@ -614,7 +614,12 @@ public record ServerStatus(
 
     /** Whether any commit has got its ACK since {@link #commitsWithoutAck} was last reset. */
     public boolean hasCommitsWithAck() {
-        return semiSyncCount("yes_tx") > 0;
+        return commitsWithAck() > 0;
+    }
+
+    /** The number of commits that have got their ACK; -1 if unknown. */
+    public long commitsWithAck() {
+        return semiSyncCount("yes_tx");
     }
 
     private long semiSyncCount(String name) {

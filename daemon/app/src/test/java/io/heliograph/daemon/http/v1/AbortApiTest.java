@@ -77,6 +77,7 @@ class AbortApiTest {
                 false,
                 List.of(),
                 3_600_000,
+                null,
                 null));
     }
 

@@ -46,9 +46,9 @@ import org.jspecify.annotations.Nullable;
  * Probes the servers of one type of database, over one persistent connection each. A server that hangs does not delay
  * the others.
  *
- * <p>Threads: any; no method blocks. Futures can complete on the one event loop that serves all connections, which
- * callbacks must not block. DNS lookups have their own threads, with a separate pool for host names that the servers
- * report.
+ * <p>Threads: any; no public method blocks. Futures can complete on the one event loop that serves all connections,
+ * which callbacks must not block. DNS lookups have their own threads, with a separate pool for host names that the
+ * servers report.
  */
 public final class DatabaseProbe implements AutoCloseable {
 
@@ -134,6 +134,7 @@ public final class DatabaseProbe implements AutoCloseable {
     private final Map<HostPort, Opened> connections = new ConcurrentHashMap<>();
 
     private final Map<HostPort, Headroom> headrooms = new ConcurrentHashMap<>();
+    private final Map<HostPort, CommitWatch> watches = new ConcurrentHashMap<>();
     private volatile BiConsumer<HostPort, ServerRequest<Boolean>> maintenanceDue = (server, request) -> {};
     private volatile Predicate<HostPort> isManaged = server -> false;
     private volatile Consumer<HostPort> connectionLost = server -> {};
@@ -309,6 +310,12 @@ public final class DatabaseProbe implements AutoCloseable {
         maintenanceDue = listener;
     }
 
+    /** Call for each probe of a MariaDB master that is to have the {@link Measure#COMMIT_WATCH}. */
+    public void watchCommits(HostPort server, ServerStatus status) {
+        watches.computeIfAbsent(server, unused -> new CommitWatch(server, () -> openSession(server, true)))
+                .demand(status);
+    }
+
     /** Null unless this is a MySQL or MariaDB server that has responded to a {@link #probe}. */
     @Nullable
     Headroom headroom(HostPort server) {
@@ -471,21 +478,33 @@ public final class DatabaseProbe implements AutoCloseable {
         return first != null && first.equals(second);
     }
 
+    /** The names by which another server may know the host of this one. Blocks for a reverse lookup. */
+    List<String> namesOf(HostPort server) {
+        InetAddress address = known(server.host());
+        return address == null
+                ? List.of(server.host())
+                : List.of(server.host(), NetUtil.toAddressString(address), address.getCanonicalHostName());
+    }
+
     /** The address of a host that this node connects to, or of an IP address. */
     private @Nullable InetAddress known(String host) {
         InetAddress address = addresses.get(host);
         return address == null ? NetUtil.createInetAddressFromIpAddressString(host) : address;
     }
 
-    /** Closes the connection to a server that is no longer monitored. */
+    /** Closes the connections to a server that is no longer monitored, and lifts its measures. */
     public void forget(HostPort server) {
         stalls.remove(server);
         binlogFilters.remove(server);
         tables.remove(server);
         sourceNames.remove(server);
+        CommitWatch watch = watches.remove(server);
+        if (watch != null) {
+            watch.close();
+        }
         Headroom headroom = headrooms.remove(server);
         if (headroom != null) {
-            headroom.close();
+            headroom.liftMeasuresAndClose();
         }
         Opened known = connections.remove(server);
         if (known != null) {
@@ -555,6 +574,7 @@ public final class DatabaseProbe implements AutoCloseable {
     public void close() {
         connections.values().forEach(Opened::close);
         headrooms.values().forEach(Headroom::close);
+        watches.values().forEach(CommitWatch::close);
         lookups.close();
         sourceLookups.close();
         if (!isClosed.getAndSet(true)) {

@@ -4,6 +4,8 @@ import static io.heliograph.daemon.db.client.AdminSession.STATEMENT_TIMEOUT;
 import static io.heliograph.daemon.db.client.AdminSession.TIMEOUT;
 
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Measure;
+import io.heliograph.daemon.db.RoleSettings;
 import io.heliograph.kv.ServerText;
 import java.io.IOException;
 import java.time.Duration;
@@ -30,15 +32,15 @@ final class Fencing {
     private static final Duration READ_ONLY_LOCK_DELAY = Duration.ofMillis(200);
 
     /** Maximum number of client connections per query of the process list. */
-    private static final int MAX_CLIENTS = 1_000;
+    static final int MAX_CLIENTS = 1_000;
 
     /**
      * Matches a client that waits for a semi-sync ACK. With group commit, one client waits on behalf of its whole
      * group.
      */
-    private static final String WAITS_FOR_ACK = "state like 'Waiting for semi-sync%'";
+    static final String WAITS_FOR_ACK = "state like 'Waiting for semi-sync%'";
 
-    private static final String IS_COMMITTING = "user <> 'system user' and (" + WAITS_FOR_ACK
+    static final String IS_COMMITTING = "user <> 'system user' and (" + WAITS_FOR_ACK
             + " or state in ('Commit', 'waiting for handler commit', 'Waiting for prior transaction to commit'))";
 
     /**
@@ -99,7 +101,7 @@ final class Fencing {
                             admin
                                     .run("select id as id, concat(user, '@', host) as client, time as seconds"
                                             + " from information_schema.processlist where command = 'Query' and time >= 1"
-                                            + " and state not like 'Waiting for%' and user <> 'system user'"
+                                            + " and state not like 'Waiting for%' and state <> 'User lock' and user <> 'system user'"
                                             + " and id <> connection_id() order by time desc limit 1")
                                     .stream()
                                     .map(row -> "connection " + shown(row, "id") + " (" + shown(row, "client")
@@ -152,7 +154,11 @@ final class Fencing {
      *
      * @return see {@link Operation.Fence}
      */
-    long fence() throws ServerError, IOException {
+    long fence(boolean blocksAllUsers) throws ServerError, IOException {
+        if (blocksAllUsers && admin.flavor().canBypassReadOnly() && admin.last().fencingAcks() == 0) {
+            admin.set(new RoleSettings(admin.last()).masterAssignments(1, Measure.BLOCK_TIMEOUT_MILLIS));
+            admin.refresh();
+        }
         CompletableFuture<Long> withoutAck = new CompletableFuture<>();
         makeReadOnlyAndKillClients(withoutAck);
         if (admin.flavor().canBypassReadOnly()) {
@@ -221,9 +227,25 @@ final class Fencing {
         GtidSet before;
         do {
             before = admin.last().position();
-            killClients(admin.session(), TIMEOUT);
+            whileWritesQueue(() -> killClients(admin.session(), TIMEOUT));
             LockSupport.parkNanos(DISCONNECT_INTERVAL.toNanos());
         } while (System.nanoTime() < end && !admin.refresh().position().equals(before));
+    }
+
+    /**
+     * Runs kills while no write can begin on a MariaDB semi-sync master. Otherwise a client that has just reconnected
+     * could join the group commit of a killed one, and be told of its success. The lock ends with its connection, and
+     * gives up by itself if a long statement delays it.
+     */
+    <T> T whileWritesQueue(ServerRequest<T> kills) throws ServerError, IOException {
+        if (admin.flavor().keepsKilledCommits() || !admin.last().isSemiSyncMaster()) {
+            return kills.send();
+        }
+        try (ServerSession other = admin.connect()) {
+            other.post("set session lock_wait_timeout = 2, wait_timeout = 2");
+            ServerSession.completesWithin(other.send("flush tables with read lock"), READ_ONLY_LOCK_DELAY);
+            return kills.send();
+        }
     }
 
     /**
@@ -259,7 +281,9 @@ final class Fencing {
      */
     boolean disconnectClients(Duration time) throws ServerError, IOException {
         try {
-            return killClients(admin.session(), time);
+            return admin.last().waitingCommits() > 0
+                    ? whileWritesQueue(() -> killClients(admin.session(), time))
+                    : killClients(admin.session(), time);
         } catch (ServerError e) {
             LOG.warn("{}: {}", admin.address(), e.getMessage());
             return true;

@@ -2,6 +2,7 @@ package io.heliograph.daemon.db.client;
 
 import static io.heliograph.daemon.db.client.AdminSession.TIMEOUT;
 
+import io.heliograph.daemon.db.Measure;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
@@ -11,10 +12,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * <p><b>Failures:</b> if the node dies meanwhile, the gate expires. It records the old limit, which any node's
  * {@link #maintain} restores.
  *
- * <p><b>Threads:</b> any. Only {@link #observe} and {@link #close} do not block.
+ * <p><b>Threads:</b> any. Only {@link #observe} and the methods that close it do not block.
  */
 final class Headroom {
 
@@ -50,17 +51,10 @@ final class Headroom {
 
     private static final String KEEP_OPEN = "set session wait_timeout = 3600";
 
-    /**
-     * Fails with error 1242, which ends the connection. Users with {@code CONNECTION_ADMIN} skip {@code init_connect}
-     * (MySQL manual, "Server System Variables").
-     */
+    /** Fails with error 1242, which ends the connection. */
     private static final String GATE =
             "set @heliograph_max_connections = (select %1$d union all select 0 from %2$s where variable_name = 'Threads_connected'"
                     + " and variable_value + 0 > %1$d and unix_timestamp() < %3$d and hex(user()) not like '%4$s%%');";
-
-    /** For Java and for the server. */
-    private static final Pattern GATE_PATTERN =
-            Pattern.compile("^set @heliograph_max_connections = .select ([0-9]{1,9}) [^;]*;");
 
     /** A client that has logged in under the raised limit reaches the gate within this time. */
     private static final Duration GATE_DELAY = Duration.ofMillis(20);
@@ -83,7 +77,7 @@ final class Headroom {
 
     private volatile boolean isFull;
     private volatile boolean isClosed;
-    private volatile String runId = "";
+    private volatile ServerStatus last = ServerStatus.UNKNOWN;
     private volatile long maintainedNanos = System.nanoTime() - MAINTENANCE_INTERVAL.toNanos();
 
     Headroom(HostPort server, Supplier<CompletableFuture<ServerSession>> adminLogin) {
@@ -103,13 +97,13 @@ final class Headroom {
         boolean wasFull = isFull;
         isFull = status == null || status.usesConnections(100);
         ServerSession open = kept;
-        boolean hasRestarted = status != null && !status.runId().equals(runId);
+        boolean hasRestarted = status != null && !status.isSameRun(last);
+        last = status == null ? last : status;
         boolean isMissing = open == null ? wasFull && !isFull : !open.isOpen();
         Duration interval = status == null || isBorrowed ? FULL_INTERVAL : MAINTENANCE_INTERVAL;
         if (!hasRestarted && !isMissing && System.nanoTime() - maintainedNanos < interval.toNanos()) {
             return false;
         }
-        runId = status == null ? runId : status.runId();
         maintainedNanos = System.nanoTime();
         return true;
     }
@@ -119,8 +113,8 @@ final class Headroom {
      * never throws.
      */
     synchronized boolean maintain() {
-        ServerSession last = kept;
-        if (isFull && (last == null || !last.isOpen())) {
+        ServerSession before = kept;
+        if (isFull && (before == null || !before.isOpen())) {
             drop();
             return false;
         }
@@ -189,6 +183,21 @@ final class Headroom {
     void close() {
         isClosed = true;
         drop();
+    }
+
+    /** For a server that is no longer monitored. This connection is the last that may lift each {@link Measure}. */
+    void liftMeasuresAndClose() {
+        isClosed = true;
+        ServerSession open = kept;
+        kept = null;
+        if (open != null) {
+            CompletableFuture.allOf(Measure.of(last).stream()
+                            .flatMap(measure -> Measures.statementsToLift(measure, last).stream())
+                            .map(open::send)
+                            .toArray(CompletableFuture<?>[]::new))
+                    .orTimeout(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                    .whenComplete((done, failure) -> open.close());
+        }
     }
 
     // ---- logins
@@ -260,7 +269,10 @@ final class Headroom {
                 open.flavor().globalStatusTable(),
                 Long.parseLong(settings.getOrDefault("clock", "")) + EXPIRY_SECONDS,
                 HexFormat.of().withUpperCase().formatHex(SqlConnection.utf8(user + "@")));
-        open.run(setGate(gate) + ", global max_connections = " + (limit + EXTRA_CONNECTIONS), TIMEOUT);
+        open.run(
+                InitConnect.CONNECTION_LIMIT.replace(gate) + ", global max_connections = "
+                        + (limit + EXTRA_CONNECTIONS),
+                TIMEOUT);
         LOG.info(
                 "{}: raised max_connections above {} for a login of {}",
                 server,
@@ -273,7 +285,7 @@ final class Headroom {
         try {
             open.run("set global max_connections = " + operatorsLimit(settings(open)), TIMEOUT);
             LockSupport.parkNanos(GATE_DELAY.toNanos());
-            open.run(setGate(""), TIMEOUT);
+            open.run(InitConnect.CONNECTION_LIMIT.remove(), TIMEOUT);
         } catch (ServerError | IOException | RuntimeException e) {
             LOG.warn("{}: cannot restore max_connections and init_connect; retrying: {}", server, e.getMessage());
         } finally {
@@ -291,14 +303,8 @@ final class Headroom {
                 : current;
     }
 
-    /** Keeps the operator's statements in the variable. */
-    private static String setGate(String gate) {
-        return "set global init_connect = concat('%s', regexp_replace(coalesce(@@global.init_connect, ''), '%s', ''))"
-                .formatted(ServerSession.quoted(gate), GATE_PATTERN.pattern());
-    }
-
     private static Matcher gateOf(Map<String, String> settings) {
-        return GATE_PATTERN.matcher(settings.getOrDefault("init", ""));
+        return InitConnect.CONNECTION_LIMIT.findIn(settings.getOrDefault("init", ""));
     }
 
     private static Map<String, String> settings(ServerSession open) throws ServerError, IOException {

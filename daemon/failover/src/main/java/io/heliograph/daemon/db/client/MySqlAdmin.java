@@ -5,6 +5,7 @@ import static io.heliograph.daemon.db.client.AdminSession.TIMEOUT;
 
 import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Measure;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.RoleSettings;
@@ -115,8 +116,12 @@ public final class MySqlAdmin implements AutoCloseable {
         if (next instanceof Operation.Demote) {
             events.disable();
             return fencing.demote();
-        } else if (next instanceof Operation.Fence) {
-            return fencing.fence();
+        } else if (next instanceof Operation.Fence fence) {
+            return fencing.fence(fence.blocksAllUsers());
+        } else if (next instanceof Operation.PersistFence) {
+            Measures.persistFence(admin);
+        } else if (next instanceof Operation.BarReplicas bar) {
+            return new DumpThreads(admin, probe).bar(bar, replication.get());
         } else if (next instanceof Operation.KillDumpThread kill) {
             return new DumpThreads(admin, probe).kill(kill);
         } else if (next instanceof Operation.DisconnectClients) {
@@ -235,8 +240,11 @@ public final class MySqlAdmin implements AutoCloseable {
             stopReplication(admin);
             admin.change(statement("reset", "all"));
         }
+        Measures.lift(admin, Measure.PERSISTED_FENCE);
         if (promote.requiredAcks() > 0) {
             admin.set(new RoleSettings(now).masterAssignments(promote.requiredAcks(), promote.ackTimeoutMillis()));
+        } else {
+            Measures.lift(admin, Measure.COMMIT_BLOCK);
         }
         long end = System.nanoTime() + promote.replicaWait().toNanos();
         while (!promote.replicaWait().isZero() && admin.last().semiSyncClients() < promote.requiredAcks()) {
@@ -291,6 +299,7 @@ public final class MySqlAdmin implements AutoCloseable {
         List<String> assignments = new ArrayList<>();
         if (admin.last().isSemiSyncMaster()) {
             fencing.killCommittingClients(admin.session());
+            Measures.lift(admin, Measure.COMMIT_BLOCK);
             // otherwise the applier would wait for ACKs from replicas that this server no longer has
             assignments.add(now.semiSyncVariable(true, "enabled") + " = 0");
         }

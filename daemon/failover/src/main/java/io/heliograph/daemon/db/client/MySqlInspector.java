@@ -113,6 +113,15 @@ public final class MySqlInspector implements AutoCloseable {
             return purged();
         } else if (inspection instanceof Inspection.DisconnectWriters) {
             return disconnectWriters();
+        } else if (inspection instanceof Inspection.Lift lift) {
+            Measures.lift(admin, lift.measure());
+            return true;
+        } else if (inspection instanceof Inspection.IsSending) {
+            return new WaitingCommits(admin).isSending();
+        } else if (inspection instanceof Inspection.DisconnectWaitingUsers) {
+            return new WaitingCommits(admin).disconnectUsers();
+        } else if (inspection instanceof Inspection.RequestAck) {
+            return new WaitingCommits(admin).requestAck();
         } else if (inspection instanceof Inspection.ReadPrivilegedUsers) {
             return privilegedClients(Duration.ofMillis(50)).stream()
                     .map(Client::user)

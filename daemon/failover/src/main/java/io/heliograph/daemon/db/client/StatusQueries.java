@@ -36,7 +36,7 @@ final class StatusQueries {
     static final String MYSQL_STATUS =
             """
             select @@global.read_only as read_only, @@global.server_id as id, @@version as version, current_user() as account,
-                @@global.max_connections as max_connections
+                @@global.max_connections as max_connections, {measures} as measures
             /*M! , @@global.gtid_current_pos as position,
                  concat_ws(',', @@global.gtid_binlog_state, @@global.gtid_slave_pos) as history,
                  (select unix_timestamp() - variable_value from information_schema.global_status
@@ -76,7 +76,8 @@ final class StatusQueries {
                 (select group_concat(lower(variable_name), '=', variable_value separator ' ') from performance_schema.global_status
                   where variable_name like 'Rpl_semi_sync_%' and substring_index(variable_name, '_', -1) in ('clients', 'status', 'sessions', 'tx', 'times')
                     or variable_name in ('Binlog_cache_use', 'Binlog_stmt_cache_use', 'Threads_connected'))
-                  as counters */""";
+                  as counters */"""
+                    .replace("{measures}", Measures.SETTINGS);
 
     /**
      * Group Replication: returns the primary while a majority of the members is online, or this member if it has left
@@ -344,6 +345,7 @@ final class StatusQueries {
         }
         settings.putAll(variables.getValue());
         settings.putAll(assignments(role.getOrDefault("counters", "")));
+        settings.putAll(assignments(role.getOrDefault("measures", "")));
         BINLOG_COUNTERS.stream()
                 .map(settings::remove)
                 .filter(Objects::nonNull)

@@ -15,12 +15,14 @@ import io.heliograph.daemon.ha.model.NodeContact;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.SemiSyncOff;
 import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.daemon.ha.reparent.Assessment;
 import io.heliograph.daemon.ha.reparent.LossMeasurement;
 import io.heliograph.daemon.ha.reparent.Round;
 import io.heliograph.daemon.ha.roles.Roles;
 import io.heliograph.daemon.ha.status.ConnectionUsage;
+import io.heliograph.daemon.ha.status.NeighbourAcks;
 import io.heliograph.daemon.ha.topology.Evidence;
 import io.heliograph.daemon.ha.topology.Replicas;
 import io.heliograph.daemon.ha.topology.ServerNames;
@@ -34,6 +36,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,7 +88,10 @@ final class ClusterController {
     private final AdminLoop loop;
     private final LocalFence localFence;
     private final Reconciler reconciler;
+    private final BlockedCommits blockedCommits;
+    private final SpentMeasures spentMeasures;
     private final ConnectionUsage connectionUsage = new ConnectionUsage();
+    private final NeighbourAcks neighbourAcks = new NeighbourAcks();
 
     private @Nullable Execution execution;
     private @Nullable Guard guard;
@@ -108,6 +114,8 @@ final class ClusterController {
         this.loop = new AdminLoop(alias, context, this::secondAddresses, this::priority, this::decide);
         this.reconciler = new Reconciler(alias, context, loop, settings.hooks(), observer::expireReplicaEvents);
         this.localFence = new LocalFence(alias, context, probes, loop::isRunning);
+        this.blockedCommits = new BlockedCommits(alias, context);
+        this.spentMeasures = new SpentMeasures(alias, context);
     }
 
     // ---- inputs
@@ -121,15 +129,15 @@ final class ClusterController {
             Inspections inspections = observer.inspections(cluster);
             detector.onProbe(cluster, server, result, localFence.isFencing());
             connectionUsage.observe(server, result);
-            result.value().result().ifPresent(status -> reconciler
-                    .memory()
-                    .observeProbe(
-                            cluster, server, result.with(status), () -> Replicas.view(cluster, probes.report(alias))));
+            Supplier<ClusterView> view = () -> Replicas.view(cluster, probes.report(alias));
+            neighbourAcks.observe(cluster, result, view);
+            result.value().result().ifPresent(status -> {
+                reconciler.memory().observeProbe(cluster, server, result.with(status), view);
+                blockedCommits.onProbe(cluster, server, result.with(status), view);
+                spentMeasures.onProbe(cluster, server, status);
+            });
             if (server.equals(cluster.master().address())) {
-                reconciler
-                        .memory()
-                        .silence()
-                        .observeMaster(cluster, result, () -> Replicas.view(cluster, probes.report(alias)));
+                reconciler.memory().silence().observeMaster(cluster, result, view);
             }
             context.work()
                     .submit(
@@ -184,13 +192,9 @@ final class ClusterController {
 
     /** Call when the cluster, the group's pause or the leadership has changed, and when {@link #wakeAt} has come. */
     void advance() {
-        observer.cluster().ifPresent(each -> observer.detector(each)
-                .localEvidence()
-                .cancelledCommits()
-                .onClusterChanged(each));
         observer.cluster()
-                .filter(each -> !each.roles().isProtected())
-                .ifPresent(each -> observer.detector(each).localEvidence().forgetLostSemiSync());
+                .ifPresent(each ->
+                        observer.detector(each).localEvidence().onLog(each, context.isLeader(), context.moment()));
         RegisteredCluster cluster = ledCluster().orElse(null);
         Guard before = guard;
         guard = cluster == null ? null : Guard.of(context.leaderTerm(), cluster);
@@ -393,12 +397,22 @@ final class ClusterController {
     Optional<Object> statusInputs() {
         return observer.cluster()
                 .flatMap(observer::assessmentInputs)
-                .map(inputs -> List.of(inputs, context.hasLostMajority(), fullServers()));
+                .map(inputs -> List.of(inputs, context.hasLostMajority(), fullServers(), acknowledgingNeighbours()));
     }
 
     /** See {@link ConnectionUsage#conditions}. */
     List<ActiveCondition> fullServers() {
         return observer.cluster().map(connectionUsage::conditions).orElse(List.of());
+    }
+
+    /** See {@link NeighbourAcks#servers}. */
+    List<HostPort> acknowledgingNeighbours() {
+        return neighbourAcks.servers();
+    }
+
+    /** For {@link Report#semiSyncOff}. */
+    Optional<SemiSyncOff> semiSyncOff() {
+        return observer.semiSyncOff();
     }
 
     // ---- the leader
@@ -415,6 +429,12 @@ final class ClusterController {
             return;
         }
         context.failovers().leave(alias);
+        if (observer.detector(cluster).localEvidence().lapse().holds()
+                && cluster.roles().isProtected()) {
+            // also in the middle of a failover, which must not rely on the protection any longer
+            loop.await(new Call.Commit(endOfProtection(cluster)), done -> {}, Duration.ZERO);
+            return;
+        }
         ServerNames names = probes.names(cluster, Outcome.successes(reads.value()));
         ClusterView probed = observer.view(cluster);
         ClusterView view = Replicas.view(
@@ -549,9 +569,13 @@ final class ClusterController {
                 && cluster.roles().isProtected()
                 && !cluster.isChangingMaster()
                 && !isCommitting) {
-            commit(new Command.SetRoleState(
-                    alias, cluster.revision().value(), cluster.roles().unprotected()));
+            commit(endOfProtection(cluster));
         }
+    }
+
+    private Command endOfProtection(RegisteredCluster cluster) {
+        return new Command.SetRoleState(
+                alias, cluster.revision().value(), cluster.roles().unprotected());
     }
 
     private void recordLoss(RegisteredCluster cluster, ClusterView view, ClusterView probed) {

@@ -4,6 +4,7 @@ import io.heliograph.command.Reparent;
 import io.heliograph.command.ServerState;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.MasterEvidence;
+import io.heliograph.daemon.ha.model.SemiSyncOff;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.FencingOutlook;
 import io.heliograph.daemon.ha.plan.Ranking;
@@ -11,6 +12,7 @@ import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.reparent.Assessment;
 import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.daemon.ha.topology.Isolation;
+import io.heliograph.daemon.ha.topology.SemiSyncLapse;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
@@ -69,6 +71,13 @@ final class ClusterObserver {
     /** See {@link Inspections#expireReplicaEvents}. */
     void expireReplicaEvents() {
         inspections.expireReplicaEvents();
+    }
+
+    /** See {@link SemiSyncLapse#own}. */
+    Optional<SemiSyncOff> semiSyncOff() {
+        return detector == null
+                ? Optional.empty()
+                : detector.localEvidence().lapse().own(context.moment());
     }
 
     /** See {@link FailureDetector#refreshEvidence}. */

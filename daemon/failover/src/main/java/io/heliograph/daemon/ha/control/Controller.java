@@ -15,6 +15,7 @@ import io.heliograph.daemon.ha.model.Now;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.SemiSyncOff;
 import io.heliograph.daemon.ha.status.Conditions;
 import io.heliograph.daemon.ha.status.Diagnosis;
 import io.heliograph.fsm.DryRun;
@@ -457,6 +458,8 @@ public final class Controller {
                                 .orElse(List.of()),
                         ask(alias, controller -> Optional.of(controller.fullServers()))
                                 .orElse(List.of()),
+                        ask(alias, controller -> Optional.of(controller.acknowledgingNeighbours()))
+                                .orElse(List.of()),
                         ask(
                                         alias,
                                         controller -> Optional.of(
@@ -505,7 +508,13 @@ public final class Controller {
                 catchUp(alias);
                 ask(alias, ClusterController::evidence).ifPresent(evidence -> deadMasters.put(alias, evidence));
             }
-            return probes.report(own.aliases(), deadMasters);
+            Map<String, SemiSyncOff> semiSyncOff = new HashMap<>();
+            clusters.forEach((alias, entry) -> {
+                if (entry.controller != null) {
+                    entry.controller.semiSyncOff().ifPresent(seen -> semiSyncOff.put(alias, seen));
+                }
+            });
+            return probes.report(own.aliases(), deadMasters, semiSyncOff);
         } else if (query instanceof Query.ProbeNow now) {
             if (!clusters.containsKey(now.alias())) {
                 scanState();

@@ -1,5 +1,7 @@
 package io.heliograph.daemon.ha.control;
 
+import io.heliograph.daemon.db.Measure;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.Moment;
 import io.heliograph.daemon.ha.model.RebuildJob;
@@ -34,6 +36,9 @@ public sealed interface Effect {
 
     /** Closes the monitoring connection to a server. */
     record Disconnect(HostPort server) implements Effect {}
+
+    /** Starts or prolongs this node's part in the {@link Measure#COMMIT_WATCH} of a master that it has just probed. */
+    record WatchCommits(HostPort master, ServerStatus status) implements Effect {}
 
     /** Transfers leadership to a voter that has a login for MySQL. */
     record TransferLeadership() implements Effect {}

@@ -350,7 +350,8 @@ final class Execution {
                         round.cooldownMillis(publish.roles()),
                         KnownServers.entryOf(
                                 publish.server(),
-                                round.view().get(publish.server()).server()))),
+                                round.view().get(publish.server()).server()),
+                        publish.outcome())),
                 done -> {
                     if (done.value()) {
 

@@ -111,6 +111,9 @@ final class FailureDetector {
             RegisteredCluster cluster, Sample<List<Report>> reports, boolean isMasterDead, @Nullable Duration silence) {
         lastRound = reports;
         replicaSilence = silence;
+        if (context.isLeader()) {
+            evidence.lapse().observePeers(alias, reports);
+        }
         deadStreak.observe(reports, isMasterDead);
         NodeContact contact = context.contactOf(reports);
         refusing.observe(reports, Isolation.isRefusing(cluster, contact));

@@ -502,10 +502,12 @@ final class Monitor {
         Set<Monitoring.Kind> monitored = kindsOfMajority(reports);
         Set<String> different = new HashSet<>();
         Set<String> changed = new HashSet<>();
+        Set<String> unprotected = new HashSet<>();
         Map<String, Set<HostPort>> reported = new HashMap<>();
         for (Report report : reports) {
             different.addAll(report.differences());
             changed.addAll(report.changed());
+            unprotected.addAll(report.semiSyncOff().keySet());
             report.named().forEach((alias, server) -> {
                 reported.computeIfAbsent(alias, unused -> new HashSet<>()).add(server);
                 probes.expedite(alias);
@@ -520,7 +522,7 @@ final class Monitor {
             }
             progress.isDifferent = isDifferent;
             progress.reported = reported.getOrDefault(alias, Set.of());
-            progress.isOutdated |= changed.contains(alias);
+            progress.isOutdated |= changed.contains(alias) || unprotected.contains(alias);
             if (changed.contains(alias) || !progress.reported.isEmpty()) {
                 progress.changedAt = context.moment();
             }

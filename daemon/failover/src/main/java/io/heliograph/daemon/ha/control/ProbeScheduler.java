@@ -13,6 +13,7 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.model.ReceiverStall;
 import io.heliograph.daemon.ha.model.Report;
 import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.SemiSyncOff;
 import io.heliograph.daemon.ha.model.ServerHistory;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.topology.Divergence;
@@ -844,7 +845,8 @@ final class ProbeScheduler implements ClusterController.Probes {
     }
 
     /** This node's report, with the probe results of the requested clusters. */
-    Report report(Set<String> requested, Map<String, MasterEvidence> deadMasters) {
+    Report report(
+            Set<String> requested, Map<String, MasterEvidence> deadMasters, Map<String, SemiSyncOff> semiSyncOff) {
         Set<String> differences = new HashSet<>();
         Set<String> changed = new HashSet<>();
 
@@ -871,7 +873,8 @@ final class ProbeScheduler implements ClusterController.Probes {
                 settings.hooks(),
                 settings.node(),
                 settings.dataCentre(),
-                overload.isOverloaded());
+                overload.isOverloaded(),
+                semiSyncOff);
     }
 
     private boolean isDifferent(String alias, Cluster cluster) {

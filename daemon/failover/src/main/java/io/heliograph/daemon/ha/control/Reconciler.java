@@ -296,6 +296,13 @@ final class Reconciler {
                             ? "Killed the dump thread of the silent replica " + kill.replica() + " in " + alias
                             : "Cannot identify the dump thread of the silent replica " + kill.replica() + " in " + alias
                                     + "; waiting until the master drops it");
+        } else if (run.operation() instanceof Operation.BarReplicas bar) {
+            context.log(
+                    Level.INFO,
+                    Boolean.TRUE.equals(outcome.value())
+                            ? "Barred the vanished replicas " + bar.replicas() + " from " + server + " in " + alias
+                            : "Cannot bar the vanished replicas " + bar.replicas() + " in " + alias
+                                    + ": other replicas have their hosts");
         } else if (run.operation() instanceof Operation.DisableEvents) {
             context.log(Level.WARN, "Disabled the scheduled events of the replica " + server + " in " + alias);
         } else if (run.operation() instanceof Operation.Fence) {

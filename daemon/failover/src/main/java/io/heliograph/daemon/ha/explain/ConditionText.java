@@ -1,7 +1,6 @@
 package io.heliograph.daemon.ha.explain;
 
 import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.LossFinding;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.net.HostPort;
@@ -132,10 +131,17 @@ public final class ConditionText {
                 + Commands.abort(alias);
     }
 
-    public static String releasedCommits(List<HostPort> oldMasters) {
-        return "a failover has left transactions on "
-                + oldMasters.stream().map(HostPort::toString).collect(Collectors.joining(" and ")) + "; they were "
-                + TimelineText.finding(LossFinding.POSSIBLY_ACKNOWLEDGED);
+    public static String lostWrites(List<HostPort> oldMasters) {
+        return "the cluster lacks transactions of " + joined(oldMasters) + " that applications may have seen succeed";
+    }
+
+    public static String neighbourAcks(HostPort master, List<HostPort> neighbours) {
+        return "no replica in another data centre keeps up with " + master + ", so it commits on the ACK of "
+                + joined(neighbours) + ", in its own data centre";
+    }
+
+    private static String joined(List<HostPort> servers) {
+        return servers.stream().map(HostPort::toString).collect(Collectors.joining(" and "));
     }
 
     public static String failoversWait(int count) {

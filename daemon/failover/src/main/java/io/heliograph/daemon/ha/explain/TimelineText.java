@@ -90,12 +90,9 @@ public final class TimelineText {
         return "an unknown number of older writes may be missing, because " + server + " " + finding;
     }
 
-    public static String lostTransactions(
-            HostPort candidate, String count, HostPort master, GtidSet lost, boolean seemUnacknowledged) {
+    public static String lostTransactions(HostPort candidate, String count, HostPort master, GtidSet lost) {
         return candidate + " lacks at least " + count + " of " + master + ": " + lost
-                + (seemUnacknowledged
-                        ? ". Such commits got no semi-sync ACK, so normally no application saw them succeed"
-                        : ". If a server still has them, save them before it is rebuilt");
+                + ". If a server still has them, save them before it is rebuilt";
     }
 
     /** @param proof {@link #FENCED_BY_HOOK} or {@link #portRefused} */

@@ -20,6 +20,7 @@ import java.util.Set;
  * @param node its id
  * @param dataCentre its {@code node.data-centre}
  * @param isOverloaded whether it cannot keep up with its probes
+ * @param semiSyncOff by alias, also for clusters that were not requested
  */
 public record Report(
         Set<Monitoring.Kind> kinds,
@@ -31,9 +32,10 @@ public record Report(
         Set<Hook> hooks,
         String node,
         String dataCentre,
-        boolean isOverloaded) {
+        boolean isOverloaded,
+        Map<String, SemiSyncOff> semiSyncOff) {
 
-    /** Adds the time that the request has taken to every age. */
+    /** Adds the time that the request has taken to every age. That of {@link #semiSyncOff} must not be too high. */
     public Report olderBy(long millis) {
         Map<String, Map<HostPort, ProbeResult>> older = new HashMap<>();
         clusters.forEach((alias, servers) -> {
@@ -43,7 +45,18 @@ public record Report(
         });
         Map<String, MasterEvidence> evidence = new HashMap<>(deadMasters);
         evidence.replaceAll((alias, each) -> each.olderBy(millis));
-        return new Report(kinds, differences, changed, named, older, evidence, hooks, node, dataCentre, isOverloaded);
+        return new Report(
+                kinds,
+                differences,
+                changed,
+                named,
+                older,
+                evidence,
+                hooks,
+                node,
+                dataCentre,
+                isOverloaded,
+                semiSyncOff);
     }
 
     /** Leaves out what concerns other clusters, and the three lists that schedule the rounds. */
@@ -58,7 +71,8 @@ public record Report(
                 hooks,
                 node,
                 dataCentre,
-                isOverloaded);
+                isOverloaded,
+                only(alias, semiSyncOff));
     }
 
     private static <V> Map<String, V> only(String alias, Map<String, V> byAlias) {

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.plan;
 
+import io.heliograph.command.LossOutcome;
 import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
@@ -26,9 +27,15 @@ public sealed interface Action {
      *
      * @param reason for the history
      * @param steps for the timeline
-     * @param roles see {@link io.heliograph.command.Command.PromoteMaster}, also for {@code hasOldMasterReturned}
+     * @param roles see {@link io.heliograph.command.Command.PromoteMaster}, also for the components after it
      */
-    record Publish(HostPort server, String reason, List<Step> steps, RoleState roles, boolean hasOldMasterReturned)
+    record Publish(
+            HostPort server,
+            String reason,
+            List<Step> steps,
+            RoleState roles,
+            boolean hasOldMasterReturned,
+            @Nullable LossOutcome outcome)
             implements Action {}
 
     /** @param text for the timeline */

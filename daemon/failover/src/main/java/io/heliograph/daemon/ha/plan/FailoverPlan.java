@@ -10,6 +10,8 @@ import static io.heliograph.daemon.ha.plan.Safeguard.NO_REMAINING_ACKS;
 import static io.heliograph.daemon.ha.plan.Safeguard.NO_RIVAL;
 import static io.heliograph.daemon.ha.plan.Safeguard.SEMI_SYNC_PROOF;
 
+import io.heliograph.command.LossOutcome;
+import io.heliograph.command.LossOutcome.Cause;
 import io.heliograph.command.MissingSchemas;
 import io.heliograph.command.Remedy;
 import io.heliograph.command.Reparent;
@@ -74,6 +76,9 @@ import org.jspecify.annotations.Nullable;
  * have stopped. Otherwise it is unknown.
  */
 public final class FailoverPlan {
+
+    /** The nodes find the port of a crashed master closed within this time of its last response. */
+    private static final long MAX_CRASH_NOTICE_MILLIS = 1_000;
 
     private final Situation situation;
     private final Request request;
@@ -186,34 +191,98 @@ public final class FailoverPlan {
                         : doubtAbout(server));
     }
 
-    /** What is lost if the {@link #candidate} is promoted. */
-    public Loss loss() {
+    /**
+     * What promoting the {@link #candidate} does to the writes that applications saw succeed. It does not know of
+     * commits that the old master has released without an ACK.
+     */
+    public LossOutcome outcome() {
+        long missing = missingTransactions().size();
         HostPort candidate = candidate();
-        if (candidate == null) {
-            return new Loss(Loss.Kind.UNKNOWN, null, GtidSet.NONE, List.of());
-        } else if (resumesMaster()) {
-            return lossOfResuming();
+        if (!isLossless() && missing > 0 && !mayLackOnlyUnacknowledged()) {
+            return new LossOutcome.Lost(missing);
+        } else if (!caveats().isEmpty() || (candidate != null && !resumesMaster() && hasMisleadingGtids(candidate))) {
+            return new LossOutcome.Unknown(Cause.MISLEADING_GTIDS);
+        } else if (!isLossless()) {
+            return new LossOutcome.Unknown(mayLackOnlyUnacknowledged() ? Cause.FORCED : Cause.UNPROTECTED);
+        } else if (isMasterIntactAndReadOnly() && missing == 0) {
+            return new LossOutcome.Kept(true);
         }
-        ServerStatus promoted = expectedStatus(candidate);
-        GtidSet lost = situation.isMasterStillWriting()
-                ? GtidSet.NONE
-                : seenTransactions(candidate).subtract(promoted.retrieved());
-        if (Durability.wasWritableAfterLoss(cluster) || hasMisleadingGtids(candidate)) {
-            return new Loss(Loss.Kind.UNKNOWN, null, lost, caveats(candidate));
-        } else if (isProvenBySemiSyncSet() || (isMasterIntactAndReadOnly() && lost.isEmpty())) {
-            return new Loss(Loss.Kind.NONE, 0L, lost, caveats(candidate));
+        return assumedSilent().isEmpty()
+                ? new LossOutcome.Kept(hasCrashedAtOnce())
+                : new LossOutcome.Unknown(Cause.VANISHED_REPLICA);
+    }
+
+    /** Whether the new master is proven to have each GTID that got its ACK, or that an intact old master has. */
+    public boolean isLossless() {
+        if (resumesMaster()) {
+            return missingTransactions().isEmpty()
+                    && !Durability.hasRestartedWritable(cluster, view)
+                    && (!Durability.hasRestarted(cluster, view)
+                            || at(master).server().flushesCommits());
         }
-        Long period = null;
-        if (situation.fence() instanceof Situation.Stopped stopped) {
-            period = situation
+        return canCompareGtids()
+                && (isProvenBySemiSyncSet()
+                        || (isMasterIntactAndReadOnly() && missingTransactions().isEmpty()));
+    }
+
+    /** Whether at most the writes of the {@link #periodMillis} are lost, or else exactly the missing transactions. */
+    public boolean isBounded() {
+        return isLossless()
+                || (canCompareGtids()
+                        && (isMasterIntactAndReadOnly() || (periodMillis() != null && semiSync.requiredAcks() == 0)));
+    }
+
+    /** The longest period of writes that can be missing; null if nothing bounds it in time. */
+    public @Nullable Long periodMillis() {
+        HostPort candidate = candidate();
+        if (isLossless()) {
+            return 0L;
+        } else if (candidate == null || !canCompareGtids()) {
+            return null;
+        } else if (situation.fence() instanceof Situation.Stopped stopped) {
+            return situation
                     .lastWrites()
-                    .millisUntil(stopped.ageMillis(), promoted)
+                    .millisUntil(stopped.ageMillis(), expectedStatus(candidate))
                     .orElse(null);
-        } else if (situation.fence() instanceof Situation.ByHook hook) {
-            period = hook.worstCaseMillis();
         }
-        boolean isBounded = isMasterIntactAndReadOnly() || (period != null && semiSync.requiredAcks() == 0);
-        return new Loss(isBounded ? Loss.Kind.BOUNDED : Loss.Kind.UNKNOWN, period, lost, caveats(candidate));
+        return situation.fence() instanceof Situation.ByHook hook ? Long.valueOf(hook.worstCaseMillis()) : null;
+    }
+
+    /** Those that some node has seen, and that the new master lacks. In a lossless failover, they got no ACK. */
+    public GtidSet missingTransactions() {
+        HostPort candidate = candidate();
+        if (resumesMaster()) {
+            return situation.lastWrites().transactions(at(master).server());
+        }
+        return candidate == null || situation.isMasterStillWriting()
+                ? GtidSet.NONE
+                : seenTransactions(candidate).subtract(expectedStatus(candidate).retrieved());
+    }
+
+    private boolean canCompareGtids() {
+        HostPort candidate = candidate();
+        return candidate != null
+                && !resumesMaster()
+                && !Durability.wasWritableAfterLoss(cluster)
+                && !hasMisleadingGtids(candidate);
+    }
+
+    /** Whether the semi-sync set would prove that nothing is lost, if the request had waited for that. */
+    private boolean mayLackOnlyUnacknowledged() {
+        HostPort candidate = candidate();
+        return candidate != null
+                && canCompareGtids()
+                && isProtected
+                && doubtsThatBreakProof(this::doubtAbout).isEmpty()
+                && view.reachable().stream().filter(this::maySendAcks).allMatch(member -> expectedStatus(candidate)
+                        .retrieved()
+                        .contains(at(member).server().retrieved()));
+    }
+
+    /** Whether the master went from answering the probes to having stopped, with no time to release commits. */
+    private boolean hasCrashedAtOnce() {
+        return situation.fence() instanceof Situation.Stopped stopped
+                && situation.lastWrites().deathMillis() - stopped.ageMillis() <= MAX_CRASH_NOTICE_MILLIS;
     }
 
     /** The vanished replicas that this plan assumes to have sent no ACKs. */
@@ -395,18 +464,6 @@ public final class FailoverPlan {
                 && view.servers().keySet().stream()
                         .allMatch(other ->
                                 other.equals(server) || (!view.get(other).writable() && isCovered.test(other)));
-    }
-
-    /** The master resumes because the log calls it durable. Its new process can still cast doubt on that. */
-    private Loss lossOfResuming() {
-        ServerStatus status = at(master).server();
-        GtidSet lost = situation.lastWrites().transactions(status);
-        boolean isDoubtful = !lost.isEmpty()
-                || Durability.hasRestartedWritable(cluster, view)
-                || (Durability.hasRestarted(cluster, view) && !status.flushesCommits());
-        return isDoubtful
-                ? new Loss(Loss.Kind.UNKNOWN, null, lost, List.of())
-                : new Loss(Loss.Kind.NONE, 0L, lost, List.of());
     }
 
     // ---- what the candidate must have
@@ -631,7 +688,12 @@ public final class FailoverPlan {
         return cluster.roles().of(server).verdict() instanceof Verdict.Consistent;
     }
 
-    private List<String> caveats(HostPort candidate) {
+    /** Why older writes may be missing although their GTIDs are not, such as a table outside InnoDB; one line each. */
+    public List<String> caveats() {
+        HostPort candidate = candidate();
+        if (candidate == null || resumesMaster()) {
+            return List.of();
+        }
         List<String> caveats = new ArrayList<>();
         new Prerequisites(cluster, view)
                 .hidingLossOn(candidate)

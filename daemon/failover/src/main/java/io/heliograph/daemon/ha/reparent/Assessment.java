@@ -130,11 +130,7 @@ public record Assessment(
             warnings.add(new Warning(isSlow ? Warning.Kind.SLOW_DETECTION : Warning.Kind.OTHER, each.message()));
         }
         return new Readiness.Ready(
-                best,
-                new Ranking(cluster, view).reason(best, safe),
-                safe,
-                plan.loss().periodMillis(),
-                warnings);
+                best, new Ranking(cluster, view).reason(best, safe), safe, plan.periodMillis(), warnings);
     }
 
     /** The end of the cluster's or the group's pause, in milliseconds since 1970. */

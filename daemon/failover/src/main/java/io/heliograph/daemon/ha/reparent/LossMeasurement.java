@@ -3,6 +3,7 @@ package io.heliograph.daemon.ha.reparent;
 import io.heliograph.command.Command;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.LossFinding;
+import io.heliograph.command.LossOutcome;
 import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.ServerState;
@@ -41,7 +42,7 @@ public final class LossMeasurement {
     public static Optional<Command.RecordLoss> due(
             MasterHistory history, RegisteredCluster cluster, ClusterView view, ClusterView probes, long millis) {
         ProbeResult master = view.get(cluster.master().address());
-        return cluster.roles().all(ServerState::isReplaced).stream()
+        return cluster.roles().all(ServerState::isOldMaster).stream()
                 .filter(old -> master.writable() && !cluster.isChangingMaster())
                 .filter(old -> view.isReachable(old)
                         && !view.get(old).writable()
@@ -76,7 +77,7 @@ public final class LossMeasurement {
 
     /** The old masters whose failovers can have left transactions on this server. */
     private static List<HostPort> oldMastersOf(HostPort server, ServerState state) {
-        if (state.isReplaced()) {
+        if (state.isOldMaster()) {
             return List.of(server);
         } else if (state.noLossProof() instanceof NoLossProof.Shared shared) {
             return shared.coveredGtids().isEmpty() ? List.of() : List.of(shared.oldMaster());
@@ -90,7 +91,7 @@ public final class LossMeasurement {
         ServerState replica = roles.of(server);
         MeasuredLoss loss = failover.loss();
         GtidSet extra = view.get(server).server().certainPartOf(view.get(server).errant());
-        if (replica.isReplaced() || !replica.isDiverged() || extra.isEmpty()) {
+        if (replica.isOldMaster() || !replica.isDiverged() || extra.isEmpty()) {
             return Optional.empty();
         } else if (loss == null) {
             return view.isReachable(failover.from())
@@ -99,7 +100,9 @@ public final class LossMeasurement {
                             extra.toString(),
                             extra.size(),
                             false,
-                            replica.noLossProof().finding(),
+                            replica.noLossProof() instanceof NoLossProof.Shared && hadStopped(failover)
+                                    ? LossFinding.NOT_ACKNOWLEDGED
+                                    : replica.noLossProof().finding(),
                             "",
                             millis));
         }
@@ -139,16 +142,23 @@ public final class LossMeasurement {
         if (proof instanceof NoLossProof.Fenced fenced && !NoLossProofs.covers(fenced, old)) {
             proof = NoLossProof.UNPROVEN;
         }
-        LossFinding found = cluster.policy().isAsynchronous() ? LossFinding.POSSIBLY_ACKNOWLEDGED : proof.finding();
+        LossFinding found = proof.finding();
+        if (cluster.policy().isAsynchronous() || failover.outcomeAtPromotion().suspectsAllCommits()) {
+            found = LossFinding.POSSIBLY_ACKNOWLEDGED;
+        } else if (proof instanceof NoLossProof.Fenced && hadStopped(failover)) {
+            found = LossFinding.NOT_ACKNOWLEDGED; // its restart has cleared a count that cannot have grown
+        }
         MeasuredLoss recorded = failover.loss();
         return recorded == null ? found : Collections.max(List.of(found, recorded.finding()));
     }
 
+    private static boolean hadStopped(MasterChange failover) {
+        return failover.outcomeAtPromotion() instanceof LossOutcome.Kept kept && kept.hadStopped();
+    }
+
     private static Optional<MasterChange> failoverFrom(HostPort old, RegisteredCluster cluster, MasterHistory history) {
-        return history.of(cluster.alias()).stream()
-                .filter(change -> change.from().equals(old))
-                .reduce((earlier, later) -> later)
-                .filter(change -> change.kind() == MasterChange.Kind.FAILOVER);
+        return history.lastReplacing(cluster.alias(), old)
+                .filter(change -> change.kind() != MasterChange.Kind.SWITCHOVER);
     }
 
     private static Optional<Command.RecordLoss> measure(

@@ -1,12 +1,12 @@
 package io.heliograph.daemon.ha.reparent;
 
 import io.heliograph.command.LossFinding;
+import io.heliograph.command.LossOutcome;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.ha.plan.FailoverPlan;
-import io.heliograph.daemon.ha.plan.Loss;
 import io.heliograph.daemon.ha.plan.Situation;
 import io.heliograph.daemon.ha.topology.DataLoss;
 import io.heliograph.fsm.MasterChange;
@@ -17,20 +17,18 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Puts the fence and the {@link Loss} of a failover into the words of its timeline. It decides nothing. */
+/** Puts the fence and the loss of a failover into the words of its timeline. It decides nothing. */
 final class LossReport {
 
     private final Round round;
     private final HostPort master;
     private final FailoverPlan plan;
-    private final Loss loss;
     private final Situation.Fence fence;
 
     LossReport(Round round) {
         this.round = round;
         this.master = round.reparent().from();
         this.plan = round.plan();
-        this.loss = plan.loss();
         this.fence = round.fence();
     }
 
@@ -40,7 +38,7 @@ final class LossReport {
                 + round.cluster().roles().all(ServerState::hasVanished).stream()
                         .map(server -> "; " + TimelineText.ignoresVanished(server))
                         .collect(Collectors.joining());
-        if (loss.isNone() || fence instanceof Situation.ReadOnly) {
+        if (plan.isLossless() || fence instanceof Situation.ReadOnly) {
             return round.step(Step.Type.FENCED, receivers);
         }
         return fence instanceof Situation.Stopped stopped
@@ -51,8 +49,8 @@ final class LossReport {
     /** Empty if there is nothing to report. */
     String describe() {
         HostPort candidate = Objects.requireNonNull(plan.candidate());
-        GtidSet lost = loss.transactions();
-        if (plan.resumesMaster() && loss.isUnknown()) {
+        GtidSet lost = plan.missingTransactions();
+        if (plan.resumesMaster() && !plan.isLossless()) {
             if (!lost.isEmpty()) {
                 return TimelineText.lostInRestart(master, lost.sizeText(), lost);
             }
@@ -63,22 +61,25 @@ final class LossReport {
         List<String> parts = new ArrayList<>();
         boolean isReadOnly = fence instanceof Situation.ReadOnly;
         // the loss of an asynchronous cluster is given as a period, unless the old master is back
-        if (loss.isUnknown() && (isReadOnly || round.reparent().semiSync().requiredAcks() > 0)) {
+        if (!plan.isBounded() && (isReadOnly || round.reparent().semiSync().requiredAcks() > 0)) {
             parts.add(TimelineText.LOSS_UNKNOWN);
         }
         boolean isPossiblyAcknowledged = !plan.resumesMaster()
-                && Publication.of(round, candidate).of(master).hasUnreviewedLoss();
-        if (!lost.isEmpty()) {
-            parts.add(TimelineText.lostTransactions(
-                    candidate, lost.sizeText(), master, lost, loss.isNone() && !isPossiblyAcknowledged));
+                && plan.isLossless()
+                && new Publication(round, candidate).outcome() instanceof LossOutcome.Lost;
+        if (!lost.isEmpty() && (!plan.isLossless() || isPossiblyAcknowledged)) {
+            parts.add(TimelineText.lostTransactions(candidate, lost.sizeText(), master, lost));
         }
         if (isPossiblyAcknowledged) {
             parts.add(TimelineText.finding(LossFinding.POSSIBLY_ACKNOWLEDGED));
         }
-        if (!loss.isNone() && !isReadOnly) {
+        if (!plan.isLossless() && !isReadOnly) {
             parts.add(describePeriod(candidate));
         }
-        parts.addAll(loss.caveats());
+        parts.addAll(plan.caveats());
+        if (plan.outcome().equals(new LossOutcome.Unknown(LossOutcome.Cause.VANISHED_REPLICA))) {
+            plan.assumedSilent().forEach(replica -> parts.add(TimelineText.ignoresVanished(replica)));
+        }
         unfinishedFailoverWithLoss().ifPresent(earlier -> parts.add(TimelineText.lostInUnfinishedFailover(earlier)));
         return String.join("; ", parts);
     }
@@ -96,7 +97,7 @@ final class LossReport {
     }
 
     private String describePeriod(HostPort candidate) {
-        Long millis = loss.periodMillis();
+        Long millis = plan.periodMillis();
         if (fence instanceof Situation.Stopped stopped) {
             return millis == null
                     ? TimelineText.LOST_UNKNOWN_PERIOD

@@ -23,7 +23,6 @@ import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.Candidates.Candidate;
 import io.heliograph.daemon.ha.plan.FailoverPlan;
-import io.heliograph.daemon.ha.plan.Loss;
 import io.heliograph.daemon.ha.plan.Ranking;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.plan.Situation;
@@ -132,7 +131,7 @@ public final class Preflight {
                     .flatMap(replica -> replica.blockers().stream())
                     .forEach(each -> warnings.add(PreflightText.overridden(to, each.message())));
         }
-        if (plan != null && plan.loss().isUnknown()) {
+        if (plan != null && !plan.isBounded()) {
             warnings.add(PreflightText.LOSS_UNKNOWN);
         }
         if (discardsRelayLog(to)) {
@@ -344,12 +343,12 @@ public final class Preflight {
 
     /** For a failover, how many transactions were seen on the master or a replica that the new master would lack. */
     public long lostTransactions() {
-        return plan == null ? 0 : plan.loss().transactions().size();
+        return plan == null ? 0 : plan.missingTransactions().size();
     }
 
-    /** What a failover would lose; empty for a switchover. */
-    public Optional<Loss> loss() {
-        return Optional.ofNullable(plan).map(FailoverPlan::loss);
+    /** Empty for a switchover. */
+    public Optional<FailoverPlan> failoverPlan() {
+        return Optional.ofNullable(plan);
     }
 
     private FailoverPlan planFailover() {

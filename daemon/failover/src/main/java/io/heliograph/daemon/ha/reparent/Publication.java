@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.reparent;
 
 import io.heliograph.command.KnownServer;
+import io.heliograph.command.LossOutcome;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.RoleState.Protection;
@@ -27,7 +28,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Computes the {@link RoleState} that the log entry of a new master carries: its semi-sync set, and the work that
+ * Computes what the log entry of a new master carries: its {@link LossOutcome}, its semi-sync set, and the work that
  * {@link Roles} takes over.
  */
 final class Publication {
@@ -38,7 +39,8 @@ final class Publication {
     private final HostPort old;
     private final HostPort master;
 
-    private Publication(Round round, HostPort master) {
+    /** @param master the server to publish; the old master, if that stays */
+    Publication(Round round, HostPort master) {
         this.round = round;
         this.cluster = round.cluster();
         this.reparent = round.reparent();
@@ -46,12 +48,20 @@ final class Publication {
         this.master = master;
     }
 
-    /** @param master the server to publish; the old master, if that stays */
-    static RoleState of(Round round, HostPort master) {
-        return new Publication(round, master).roles();
+    /** What is known now of the writes that applications saw succeed. */
+    LossOutcome outcome() {
+        if (!reparent.isFailover()) {
+            return new LossOutcome.Kept(true);
+        }
+        boolean hasReleased =
+                !master.equals(old) && isLosslessFailover() && beginProof() instanceof NoLossProof.Refuted;
+        return hasReleased
+                ? new LossOutcome.Lost(
+                        Math.max(1, round.plan().missingTransactions().size()))
+                : round.plan().outcome();
     }
 
-    private RoleState roles() {
+    RoleState roles() {
         RoleState next = cluster.roles();
         if (master.equals(old) && !reparent.isFailover()) {
             return next.withMasterState(
@@ -87,6 +97,9 @@ final class Publication {
                         && !cluster.policy().isLossless()));
         next = Durability.withMasterProcess(
                 cluster, next, master, round.at(master).server());
+        next = outcome() instanceof LossOutcome.Lost
+                ? next.with(old, its -> its.with(new NoLossProof.Refuted(false)))
+                : next;
         next = next.protection() == Protection.RELEASING_COMMITS ? next.with(Protection.UNPROTECTED) : next;
         return cluster.policy().isLossless() && !master.equals(old) ? withSemiSyncSet(next) : next;
     }
@@ -152,7 +165,7 @@ final class Publication {
         RoleState roles = cluster.roles();
         return reparent.isFailover()
                 && cluster.policy().isLossless()
-                && round.plan().loss().isNone()
+                && round.plan().isLossless()
                 && (runIdOfOldMaster().equals(roles.of(old).runId()) || hasOldMasterRestartedUnused());
     }
 
@@ -206,7 +219,9 @@ final class Publication {
 
     /** A server that the operator has detached, or has yet to rebuild, stays as it is. */
     private boolean mustRejoin(RoleState state, HostPort server) {
-        if (server.equals(master) || round.view().isSecondAddress(server)) {
+        if (server.equals(master)
+                || round.view().isSecondAddress(server)
+                || (state.of(server).isDisplaced() && !state.of(server).isReplaced())) {
             return false;
         }
         // a switchover does not wait for the reads of third servers
@@ -267,11 +282,7 @@ final class Publication {
     private RoleState withVerdicts(RoleState state) {
         return reparent.isFailover()
                 ? Verdicts.afterFailover(
-                        state,
-                        cluster,
-                        round.view(),
-                        master,
-                        round.plan().loss().transactions())
+                        state, cluster, round.view(), master, round.plan().missingTransactions())
                 : Verdicts.afterSwitchover(state, cluster, round.view(), master);
     }
 }

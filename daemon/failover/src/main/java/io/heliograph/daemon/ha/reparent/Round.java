@@ -1,5 +1,6 @@
 package io.heliograph.daemon.ha.reparent;
 
+import io.heliograph.command.LossOutcome;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.Step;
@@ -215,8 +216,16 @@ public record Round(
     }
 
     List<Action> publish(HostPort master, String reason, List<Step> steps) {
+        Publication publication = new Publication(this, master);
+        boolean recordsOutcome =
+                state.level() >= LossOutcome.LEVEL && !master.equals(reparent().from());
         return List.of(new Action.Publish(
-                master, reason, steps, Publication.of(this, master), hasOldMasterReturnedFor(master)));
+                master,
+                reason,
+                steps,
+                publication.roles(),
+                hasOldMasterReturnedFor(master),
+                recordsOutcome ? publication.outcome() : null));
     }
 
     /**

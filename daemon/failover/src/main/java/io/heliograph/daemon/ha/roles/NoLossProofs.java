@@ -1,14 +1,18 @@
 package io.heliograph.daemon.ha.roles;
 
+import io.heliograph.command.LossOutcome;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.command.Verdict;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Measure;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.MasterEvidence.ReleasedCommits;
 import io.heliograph.daemon.ha.topology.SemiSyncReplicas;
+import io.heliograph.fsm.MasterHistory;
+import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.Comparator;
 import java.util.List;
@@ -71,14 +75,14 @@ public final class NoLossProofs {
             return recorded.verdict() instanceof Verdict.Consistent && !recorded.mustRejoin()
                     ? NoLossProof.UNPROVEN
                     : shared;
-        } else if (!recorded.isReplaced() && !state.isOutOfService(server)) {
+        } else if (!recorded.isOldMaster() && !state.isOutOfService(server)) {
             return NoLossProof.UNPROVEN;
         } else if (recorded.noLossProof() instanceof NoLossProof.Fenced fenced) {
             return covers(fenced, status) ? fenced : NoLossProof.UNPROVEN;
         } else if (recorded.noLossProof() instanceof NoLossProof.UntilFenced pending) {
             return recorded.runId().equals(status.runId())
                     ? ofReplacedProcess(round, server, pending)
-                    : ofLaterProcess(round, status, pending);
+                    : ofLaterProcess(round, server, pending);
         }
         return recorded.noLossProof();
     }
@@ -103,6 +107,21 @@ public final class NoLossProofs {
                 NoLossProof proof = ofReplica(round, next, server, shared);
                 next = next.with(server, its -> its.with(proof));
             }
+        }
+        return next;
+    }
+
+    /** Raises the alarm for each old master that has returned with writes which applications may have seen succeed. */
+    static RoleState withMeasuredLosses(MasterHistory history, RegisteredCluster cluster, RoleState current) {
+        RoleState next = current;
+        for (HostPort server :
+                current.all(its -> its.isOldMaster() && !(its.noLossProof() instanceof NoLossProof.Refuted))) {
+            boolean hasLost = history.lastReplacing(cluster.alias(), server)
+                    .filter(change -> change.outcome() instanceof LossOutcome.Lost)
+                    .isPresent();
+            next = hasLost && !server.equals(cluster.master().address())
+                    ? next.with(server, its -> its.with(new NoLossProof.Refuted(false)))
+                    : next;
         }
         return next;
     }
@@ -171,14 +190,16 @@ public final class NoLossProofs {
     }
 
     /** A restart has cleared the count. The new process must have written nothing. */
-    private static NoLossProof ofLaterProcess(RoleRound round, ServerStatus status, NoLossProof.UntilFenced pending) {
+    private static NoLossProof ofLaterProcess(RoleRound round, HostPort server, NoLossProof.UntilFenced pending) {
+        ServerStatus status = round.at(server).server();
         if (!status.mayHaveWrittenSinceStart()) {
             return status.isWritable()
                     ? new NoLossProof.UntilFenced(true, null, pending.hasIgnoredReplica())
                     : fenced(status, false);
         }
         boolean wasWritable = status.isWritable() || pending.mayHaveKilledClients();
-        boolean hasCommittedAlone = !status.isSemiSyncMaster() || status.commitsWithoutAck() > 0;
+        boolean hasCommittedAlone =
+                !status.isSemiSyncMaster() || Measure.COMMIT_BLOCK.isOn(status) || status.commitsWithoutAck() > 0;
         return wasWritable && hasCommittedAlone && hasExtraTransactions(round, status)
                 ? new NoLossProof.Refuted(false)
                 : NoLossProof.UNPROVEN;

@@ -1,16 +1,20 @@
 package io.heliograph.daemon.ha.roles;
 
+import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.command.ServerState.Replacement;
 import io.heliograph.command.Verdict;
+import io.heliograph.daemon.db.Measure;
 import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Action;
 import io.heliograph.net.HostPort;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Keeps clients from writing to an old master until it has rejoined, even during a pause or maintenance. */
 final class ReplacedMasters {
@@ -40,8 +44,50 @@ final class ReplacedMasters {
                         state.of(server).isReplaced() && round.at(server).writable())
                 .filter(server ->
                         mayBeRecordedProcess(server) ? state.of(server).isUnfenced() : round.hasWritableMaster())
-                .flatMap(server -> Action.run(server, new Operation.Fence()).stream())
+                .flatMap(server -> Action.run(server, new Operation.Fence(isAutomatic())).stream())
                 .toList();
+    }
+
+    /** Keeps a fenced MySQL master read-only across a restart. A failure must not hold its rejoin back. */
+    List<Action> persistFences() {
+        return fencedMasters()
+                .filter(server -> {
+                    ServerStatus status = round.at(server).server();
+                    return !status.flavor().canBypassReadOnly()
+                            && !Measure.PERSISTED_FENCE.isOn(status)
+                            && !round.memory().hasTried(server, status, new Operation.PersistFence());
+                })
+                .flatMap(server -> Action.run(server, new Operation.PersistFence()).stream())
+                .toList();
+    }
+
+    /** On MariaDB, only the wait for an ACK stops a user with {@code READ ONLY ADMIN}. A restart ends that wait. */
+    List<Action> blockPrivilegedCommits() {
+        return fencedMasters()
+                .filter(server -> round.at(server).server().flavor().canBypassReadOnly()
+                        && round.at(server).server().fencingAcks() == 0)
+                .flatMap(server ->
+                        Action.run(server, new Operation.ConfigureMaster(1, Measure.BLOCK_TIMEOUT_MILLIS)).stream())
+                .toList();
+    }
+
+    /** Without the old master of a switchover, which rejoins at once. */
+    private Stream<HostPort> fencedMasters() {
+        Reparent last = round.cluster().reparentOrNull();
+        return round.replicas().stream()
+                .filter(server -> isAutomatic() && isFenced(server) && !state.isOutOfService(server))
+                .filter(server -> round.at(server).source() == null)
+                .filter(server ->
+                        last == null || last.isFailover() || !last.from().equals(server));
+    }
+
+    private boolean isFenced(HostPort server) {
+        return (state.of(server).isReplaced() || state.of(server).displacement() == ServerState.Displacement.FENCED)
+                && !round.at(server).writable();
+    }
+
+    private boolean isAutomatic() {
+        return round.cluster().policy().isAutomatic();
     }
 
     /** A replica that the failover has ignored would let the old master commit again. */
@@ -61,9 +107,7 @@ final class ReplacedMasters {
     /** MariaDB has no {@code super_read_only}. Only its GTID position shows whether a fence works. */
     List<Action> disconnectPrivilegedWriters() {
         return round.replicas().stream()
-                .filter(server -> state.of(server).isReplaced()
-                        && !round.at(server).writable()
-                        && probes.get(server).bypassesReadOnly())
+                .filter(server -> isFenced(server) && probes.get(server).bypassesReadOnly())
                 .flatMap(server -> Action.run(server, new Operation.DisconnectClients()).stream())
                 .toList();
     }

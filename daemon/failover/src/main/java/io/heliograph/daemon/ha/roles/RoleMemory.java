@@ -64,6 +64,8 @@ public final class RoleMemory {
     /** The last attempt to restart a replica's receiver; {@code run} identifies the server's process. */
     private record Restart(Operation<?> operation, String runId, Moment at) {}
 
+    private record Try(HostPort server, String runId, Operation<?> operation) {}
+
     /** What the leader has done in one term, since one reparent. */
     private static final class Work {
         private final Set<HostPort> startedReceivers = new HashSet<>();
@@ -75,6 +77,9 @@ public final class RoleMemory {
         private final Map<HostPort, ServerStatus> previousRead = new HashMap<>();
         /** The old masters to which no leader has sent a fence. */
         private final Set<HostPort> awaitingFirstFence = new HashSet<>();
+
+        /** Operations that leave no trace on a server, and must not be repeated on the same process. */
+        private final Set<Try> tries = new HashSet<>();
 
         private final Map<HostPort, Long> withoutAckAtFence = new HashMap<>();
         private final Deque<Sample<GtidSet>> positions = new ArrayDeque<>();
@@ -266,7 +271,14 @@ public final class RoleMemory {
         if (isRestart && (outcome == Outcome.State.OK || outcome == Outcome.State.ERROR)) {
             work.restarts.put(server, new Restart(operation, before.runId(), result.received()));
         }
-        if (operation instanceof Operation.WriteMarker) {
+        if (operation instanceof Operation.Fence || operation instanceof Operation.SetSemiSync) {
+            // MySQL's earlier positions lack the commits that have hung, so a stalled replica would seem to keep up
+            work.positions.clear();
+        }
+        if ((operation instanceof Operation.PersistFence && outcome != Outcome.State.NOT_SENT)
+                || (operation instanceof Operation.BarReplicas && Boolean.FALSE.equals(value))) {
+            work.tries.add(new Try(server, before.runId(), operation));
+        } else if (operation instanceof Operation.WriteMarker) {
             // the claim cannot have changed: no round reads a server while an operation runs on it
             work.marker = (GtidSet) value;
             boolean hasHung = outcome == Outcome.State.ERROR;
@@ -277,8 +289,6 @@ public final class RoleMemory {
         } else if (operation instanceof Operation.DisableEvents) {
             runningEvents.remove(server); // after a failure, the next read finds them again
         } else if (operation instanceof Operation.Fence) {
-            // MySQL's earlier positions lack the commits that have hung, so a stalled replica would seem to keep up
-            work.positions.clear();
             if (work.awaitingFirstFence.remove(server) && value != null) {
                 work.withoutAckAtFence.put(server, (Long) value);
             }
@@ -385,6 +395,20 @@ public final class RoleMemory {
         return work.positions.isEmpty()
                 ? GtidSet.NONE
                 : work.positions.getFirst().value();
+    }
+
+    /** Whether {@link #recentPosition} is so old that a replica which lacks it is behind, and not just read earlier. */
+    boolean hasOldPosition() {
+        return !work.positions.isEmpty()
+                && work.positions
+                        .getLast()
+                        .sent()
+                        .isAfter(work.positions.getFirst().sent().plus(ACK_LATENCY));
+    }
+
+    /** Whether this leader has run this operation on this process, so that repeating it would change nothing. */
+    boolean hasTried(HostPort server, ServerStatus status, Operation<?> operation) {
+        return work.tries.contains(new Try(server, status.runId(), operation));
     }
 
     /**

@@ -22,7 +22,7 @@ import java.util.Optional;
  * repoint the replicas after a promotion, and repair a server after its restart. {@code docs/design/failover.md} has
  * the table of what the leader may change.
  *
- * <p>This class orders the parts: {@link Verdicts}, {@link ReplacedMasters}, {@link MasterRole}, {@link Rejoining},
+ * <p>This class orders the parts: {@link Verdicts}, {@link ReplacedMasters}, {@link DisplacedMasters}, {@link MasterRole}, {@link Rejoining},
  * {@link ReplicaRole}, {@link SemiSyncSet}, {@link VanishedReplicas}, {@link ErrantRepair} and {@link Rebuilding}.
  *
  * <p>A round either commits a new {@link RoleState}, or runs operations that the committed one allows. So the log
@@ -53,6 +53,7 @@ public final class Roles {
     private final RoleRound round;
     private final MasterRole masterRole;
     private final ReplacedMasters replacedMasters;
+    private final DisplacedMasters displacedMasters;
     private final ReplicaRole replicaRole;
     private final Rejoining rejoining;
     private final VanishedReplicas vanishedReplicas;
@@ -84,6 +85,7 @@ public final class Roles {
         this.semiSync = round.semiSync();
         this.masterRole = new MasterRole(round);
         this.replacedMasters = new ReplacedMasters(round);
+        this.displacedMasters = new DisplacedMasters(round);
         this.replicaRole = new ReplicaRole(round);
         this.rejoining = new Rejoining(round);
         this.vanishedReplicas = new VanishedReplicas(round);
@@ -112,6 +114,8 @@ public final class Roles {
             return List.of(commit.get());
         }
         List<Action> actions = new ArrayList<>(replacedMasters.fenceReplacedMasters());
+        actions.addAll(displacedMasters.fenceOrRestore());
+        actions.addAll(replacedMasters.persistFences());
         actions.addAll(replacedMasters.stopIgnoredReplicas());
         actions.addAll(rebuilds);
         actions.addAll(verdicts.awaitsConfirmation() ? Action.POLL : List.of());
@@ -124,6 +128,7 @@ public final class Roles {
                                 vanishedReplicas::killDumpThread,
                                 masterRole::maintainMaster,
                                 this::injectEmptyTransactions));
+        actions.addAll(vanishedReplicas.bar());
         if (round.hasWritableMaster()) {
             round.maintainedReplicas()
                     .forEach(server -> actions.addAll(Action.firstOf(
@@ -134,6 +139,8 @@ public final class Roles {
                                     ? rejoining.rejoin(server)
                                     : replicaRole.maintainReplica(server))));
         }
+        // each server gets only the first of its operations, so one that rejoins is not blocked first
+        actions.addAll(replacedMasters.blockPrivilegedCommits());
         return actions.stream().distinct().toList();
     }
 
@@ -190,7 +197,7 @@ public final class Roles {
 
     /** What the log must know before any operation runs. */
     private RoleState nextState() {
-        RoleState next = vanishedReplicas.next(verdicts.next(now.millis()));
+        RoleState next = displacedMasters.next(vanishedReplicas.next(verdicts.next(now.millis())));
         for (HostPort server : state.all(ServerState::awaitsRepair)) {
             next = repairOf(server).withProgress(next);
         }
@@ -202,6 +209,7 @@ public final class Roles {
                     : next;
         }
         next = NoLossProofs.withFindingsOfReplicas(round, next);
+        next = NoLossProofs.withMeasuredLosses(leader.state().history(), cluster, next);
         if (!round.hasWritableMaster()) {
             next = rejoining.withReplicasBackDuringPromotion(next);
             next = rejoining.withReceiversToRestartAfterFailover(Durability.withPossibleLoss(cluster, next, view));

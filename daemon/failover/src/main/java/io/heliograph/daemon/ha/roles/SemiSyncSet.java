@@ -224,6 +224,7 @@ public final class SemiSyncSet {
         return hasEnded
                 || state.of(server).isDeclaredStopped()
                 || (state.of(server).hasVanished()
+                        && VanishedReplicas.isBarSettled(cluster, source, memory)
                         && source.semiSyncClients() == acknowledging().count())
                 || view.isSecondAddress(server);
     }
@@ -241,7 +242,10 @@ public final class SemiSyncSet {
             boolean mayWaitAgain = hasEnoughAcks() && !hasHungCommits() && !memory.hasMarkerJustHung(now.monotonic());
             return mayWaitAgain || policy.isStrict() ? next.with(Protection.UNPROTECTED) : next;
         } else if (!policy.isStrict()
-                && (mustCommitAlone() || isSemiSyncOffWithoutReplicas() || dependsOnRecipient())) {
+                && (mustCommitAlone()
+                        || isSemiSyncOffWithoutReplicas()
+                        || isSemiSyncOffForLag()
+                        || dependsOnRecipient())) {
             return next.with(Protection.COMMITTING_ALONE);
         } else if (policy.isStrict() && areReceivedCommitsStuck() && mayReleaseCommits()) {
             return next.with(Protection.RELEASING_COMMITS);
@@ -420,6 +424,14 @@ public final class SemiSyncSet {
                         .filter(server -> state.of(server).isInSemiSyncSet()
                                 && (isAboutToSendAcks(server)
                                         || (isDirect(server) && view.get(server).isConnected()))));
+    }
+
+    /** Whether semi-sync is off, and stays off because the replicas have fallen behind. */
+    private boolean isSemiSyncOffForLag() {
+        return !source.isSemiSyncMaster()
+                && memory.hasOldPosition()
+                && isEnough(acknowledging())
+                && !isEnough(acknowledging().filter(this::keepsUp));
     }
 
     /**

@@ -3,7 +3,9 @@ package io.heliograph.daemon.ha.roles;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.ServerState.Absence;
+import io.heliograph.daemon.db.Measure;
 import io.heliograph.daemon.db.Operation;
+import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Action;
@@ -14,16 +16,17 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Lets a silent replica leave the semi-sync set, on the assumption that it sends no more ACKs. mysync has a similar
- * rule. {@code docs/risks.md} says when the assumption fails.
+ * Lets a silent replica leave the semi-sync set. mysync has a similar rule. If the replica changes or shares its
+ * address, it is only assumed to send no more ACKs.
  *
  * <ol>
  *   <li>No node has reached the replica for ten seconds. The leader kills its dump thread, because the master would
  *       notice a dead peer only after minutes. A living replica reconnects. A new leader may repeat the kill.
  *   <li>For 30 seconds, no node has reached it, and the master has not counted it. The log records that it has
  *       vanished. It is still a member, and still blocks a failover.
+ *   <li>The leader bars it from logging in to the master, unless another replica has its host.
  *   <li>{@link SemiSyncSet} takes it out of the set, after another member has received a marker.
- *   <li>When any node reaches it again, it is a member again.
+ *   <li>When any node reaches it again, it is a member again, and the leader lifts the bar.
  * </ol>
  */
 public final class VanishedReplicas {
@@ -81,6 +84,34 @@ public final class VanishedReplicas {
                                         .filter(other -> !other.equals(server) && !other.equals(round.master()))
                                         .toList())))
                 .orElse(List.of());
+    }
+
+    /** Also after a restart of the master, or if the operator has replaced {@code init_connect}. */
+    List<Action> bar() {
+        return round.hasWritableMaster()
+                        && !isBarSettled(cluster, round.at(round.master()).server(), round.memory())
+                ? Action.run(round.master(), barOf(cluster))
+                : List.of();
+    }
+
+    /** Whether each vanished replica is barred from this master, or cannot be. */
+    static boolean isBarSettled(RegisteredCluster cluster, ServerStatus master, RoleMemory memory) {
+        if (cluster.roles().all(ServerState::hasVanished).isEmpty()) {
+            return true;
+        }
+        Operation.BarReplicas bar = barOf(cluster);
+        return bar.fingerprint().equals(master.settings().get(Measure.REPLICA_BAR.key()))
+                || memory.hasTried(cluster.master().address(), master, bar);
+    }
+
+    private static Operation.BarReplicas barOf(RegisteredCluster cluster) {
+        List<HostPort> vanished = cluster.roles().all(ServerState::hasVanished);
+        return new Operation.BarReplicas(
+                vanished,
+                cluster.servers().stream()
+                        .filter(other -> !vanished.contains(other)
+                                && !other.equals(cluster.master().address()))
+                        .toList());
     }
 
     /** Records the replicas that have vanished, and those that have returned. */

@@ -190,6 +190,9 @@ final class LiveEnvironment implements AutoCloseable {
             probedBy.remove(server);
             adminThreads.setUnreachable(server, false);
             settings.probes().values().forEach(probe -> probe.forget(server));
+        } else if (effect instanceof Effect.WatchCommits watch) {
+            Objects.requireNonNull(settings.probes().get(Monitoring.Kind.MYSQL))
+                    .watchCommits(watch.master(), watch.status());
         } else if (effect instanceof Effect.KillHook kill) {
             hooks.kill(kill.alias());
         } else if (effect instanceof Effect.CancelRebuildJob cancel) {

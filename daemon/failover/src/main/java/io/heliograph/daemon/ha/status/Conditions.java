@@ -43,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  * @param readiness null if this node has none
  * @param handicaps what would keep an automatic failover from finishing its work, without keeping it from starting
  * @param fullServers see {@link ConnectionUsage#conditions}
+ * @param acknowledgingNeighbours see {@link NeighbourAcks#servers}
  * @param unmetPrerequisites see {@link Prerequisites#conditions}
  * @param hasDonor see {@link AutoRebuild#hasDonor}
  * @param demotionAge time since the running switchover or failover began
@@ -54,6 +55,7 @@ public record Conditions(
         @Nullable Readiness readiness,
         List<Blocker> handicaps,
         List<ActiveCondition> fullServers,
+        List<HostPort> acknowledgingNeighbours,
         List<ActiveCondition> unmetPrerequisites,
         Predicate<HostPort> hasDonor,
         Duration demotionAge,
@@ -118,6 +120,8 @@ public record Conditions(
                 .toList());
         if (isCommittingAlone()) {
             all.add(committingAlone());
+        } else if (!acknowledgingNeighbours.isEmpty() && hasWorkingMaster()) {
+            all.add(neighbourAcks());
         }
         if (hasWorkingMaster()) {
             unavailableFailover().map(each -> unsettledReparent().orElse(each)).ifPresent(all::add);
@@ -363,9 +367,7 @@ public record Conditions(
         return Optional.of(cluster.roles().all(ServerState::hasUnreviewedLoss))
                 .filter(servers -> !servers.isEmpty())
                 .map(servers -> ActiveCondition.of(
-                        Condition.LOST_WRITES,
-                        ConditionText.releasedCommits(servers),
-                        Advice.reviewLoss(cluster.alias())));
+                        Condition.LOST_WRITES, ConditionText.lostWrites(servers), Advice.reviewLoss(cluster.alias())));
     }
 
     private boolean isCommittingAlone() {
@@ -375,6 +377,15 @@ public record Conditions(
     private ActiveCondition committingAlone() {
         return Remedies.causedByReplicas(
                 ActiveCondition.of(Condition.COMMITTING_ALONE, ReadinessText.committingAlone(master()), Remedy.NONE),
+                isDiagnosisCurrent() ? diagnosis.ofReplicas() : List.of());
+    }
+
+    private ActiveCondition neighbourAcks() {
+        return Remedies.causedByReplicas(
+                ActiveCondition.of(
+                        Condition.NEIGHBOUR_ACKS,
+                        ConditionText.neighbourAcks(master(), acknowledgingNeighbours),
+                        Remedy.NONE),
                 isDiagnosisCurrent() ? diagnosis.ofReplicas() : List.of());
     }
 

@@ -8,7 +8,7 @@ import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.ha.explain.Advice;
 import io.heliograph.daemon.ha.explain.ConditionText;
 import io.heliograph.daemon.ha.model.Blocker;
-import io.heliograph.daemon.ha.plan.Loss;
+import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.reparent.Preflight;
 import io.heliograph.fsm.RegisteredCluster;
@@ -46,11 +46,11 @@ public final class FailoverOffer {
         if (!checked.blockers().isEmpty()) {
             return withAlternative(condition, checked);
         }
-        Loss loss = checked.loss().orElseThrow();
+        FailoverPlan plan = checked.failoverPlan().orElseThrow();
         // with any other impact, the master may only be locked or cut off, and is better repaired than replaced
         boolean isSafe = !request.isForced()
-                && loss.isNone()
-                && loss.caveats().isEmpty()
+                && plan.isLossless()
+                && plan.caveats().isEmpty()
                 && condition.impact() == Impact.NO_WRITES;
         return condition
                 .withFacts(checked.assumptions())
@@ -63,15 +63,15 @@ public final class FailoverOffer {
                                         .or(Remedy.ofLastResort(
                                                 offered.step(),
                                                 offered.command(),
-                                                costOf(request, loss),
+                                                costOf(request, plan),
                                                 offered.action())));
     }
 
     /** A forced failover waits for nothing that would prove a bound. */
-    private static String costOf(Request request, Loss loss) {
+    private static String costOf(Request request, FailoverPlan plan) {
         boolean isComplete =
-                !request.isForced() && !loss.isUnknown() && loss.caveats().isEmpty();
-        return Advice.costOfFailover(loss.isNone() ? GtidSet.NONE : loss.transactions(), isComplete);
+                !request.isForced() && plan.isBounded() && plan.caveats().isEmpty();
+        return Advice.costOfFailover(plan.isLossless() ? GtidSet.NONE : plan.missingTransactions(), isComplete);
     }
 
     private ActiveCondition withAlternative(ActiveCondition condition, Preflight refused) {

@@ -29,10 +29,7 @@ public final class Evidence {
     private static final Duration RESOLUTION = Duration.ofMillis(900);
     /** A replica was down before the master if the master responded this long after the replica first did not. */
     private static final Duration DOWN_BEFORE_MASTER = Duration.ofSeconds(2);
-    /**
-     * The leader records a cluster as unprotected when the master's commits have not waited for the right ACKs for this
-     * long.
-     */
+    /** The leader records a cluster as unprotected when the master has counted unknown replicas for this long. */
     private static final Duration SEMI_SYNC_GRACE = Duration.ofSeconds(2);
 
     private final HostPort master;
@@ -42,7 +39,8 @@ public final class Evidence {
 
     private final CancelledCommitDetector cancelledCommits = new CancelledCommitDetector();
     private Set<String> localNodes = Set.of();
-    private Streak withoutSemiSync = new Streak();
+    private final SemiSyncLapse lapse;
+    private Streak unknownClients = new Streak();
     private final ExtraClientDetector extraClient = new ExtraClientDetector();
     private @Nullable Moment alive;
     private @Nullable Moment possiblyWritable;
@@ -50,6 +48,7 @@ public final class Evidence {
 
     public Evidence(HostPort master) {
         this.master = master;
+        this.lapse = new SemiSyncLapse(master);
     }
 
     public void observe(RegisteredCluster cluster, HostPort server, Sample<Outcome<ServerStatus>> probe) {
@@ -74,6 +73,9 @@ public final class Evidence {
             silent = null;
             if (status == null || status.isWritable()) {
                 possiblyWritable = alive;
+            }
+            if (status != null) {
+                lapse.observe(cluster, probe.with(status));
             }
             if (status != null && status.isWritable()) {
                 observeMaster(cluster, probe.with(status));
@@ -105,11 +107,7 @@ public final class Evidence {
         RoleState roles = cluster.roles();
         long known = roles.all(SemiSyncReplicas::mayBeClient).size();
         extraClient.observeMaster(roles, probe);
-        withoutSemiSync.observe(
-                probe,
-                roles.isProtected()
-                        && (!SemiSyncReplicas.waitsForAcks(probe.value(), cluster.policy())
-                                || probe.value().semiSyncClients() > known));
+        unknownClients.observe(probe, roles.isProtected() && probe.value().semiSyncClients() > known);
     }
 
     /**
@@ -144,21 +142,26 @@ public final class Evidence {
         return cancelledCommits;
     }
 
-    /**
-     * Whether, in its last probe, the master's commits did not wait for enough ACKs, or a server outside the set could
-     * send them.
-     */
-    public boolean hasLostSemiSync() {
-        return withoutSemiSync.holds();
+    public SemiSyncLapse lapse() {
+        return lapse;
     }
 
-    /** Call while the cluster is not protected: earlier probes say nothing about the next time that it is. */
-    public void forgetLostSemiSync() {
-        withoutSemiSync = new Streak();
+    /** Whether semi-sync has lapsed, or a server outside the set could send ACKs at the master's last probe. */
+    public boolean hasLostSemiSync() {
+        return lapse.holds() || unknownClients.holds();
+    }
+
+    /** Call whenever the cluster or the leadership may have changed. */
+    public void onLog(RegisteredCluster cluster, boolean isLeader, Moment now) {
+        cancelledCommits.onClusterChanged(cluster);
+        lapse.onLog(cluster, isLeader, now);
+        if (!cluster.roles().isProtected()) {
+            unknownClients = new Streak(); // earlier probes say nothing about the next time that it is
+        }
     }
 
     public boolean mustEndProtection() {
-        return withoutSemiSync.heldFor(SEMI_SYNC_GRACE) || extraClient.isConnected();
+        return lapse.holds() || unknownClients.heldFor(SEMI_SYNC_GRACE) || extraClient.isConnected();
     }
 
     /** See {@link MasterEvidence#hadExtraClient}. */

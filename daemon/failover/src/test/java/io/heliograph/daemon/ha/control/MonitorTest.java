@@ -130,7 +130,8 @@ class MonitorTest {
                 Set.of(),
                 "dc1",
                 "dc1",
-                false);
+                false,
+                Map.of());
     }
 
     private ClusterStatus status() {
@@ -853,6 +854,7 @@ class MonitorTest {
                 false,
                 List.of(),
                 3_600_000,
+                null,
                 null));
         node.apply(new Command.AdvanceReparent(
                 "orders", reparent().id(), Reparent.Phase.REPOINTING, Reparent.Progress.NONE, List.of()));

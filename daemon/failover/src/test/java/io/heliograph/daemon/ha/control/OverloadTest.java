@@ -148,7 +148,8 @@ class OverloadTest {
                 report.hooks(),
                 report.node(),
                 report.dataCentre(),
-                isOverloaded);
+                isOverloaded,
+                report.semiSyncOff());
     }
 
     @Test

@@ -379,7 +379,8 @@ class ProbeSchedulerTest {
                         Set.of(),
                         "dc1",
                         "dc1",
-                        false)));
+                        false,
+                        Map.of())));
         runFor(2);
         assertThat(report().changed()).isEmpty();
         assertThat(report().differences()).isEmpty();

@@ -38,6 +38,9 @@ final class Applications {
     private long lastAckTime;
     private @Nullable SimServer lastAckServer;
 
+    /** After this time, the applications' driver cancels a commit; 0 for never. */
+    long queryTimeoutMillis;
+
     /** While set, the applications do not write. */
     boolean isIdle;
 
@@ -85,6 +88,9 @@ final class Applications {
             SimServer server = connection(client, dataCentre);
             if (server != null && (written & 1 << server.index()) == 0) {
                 written |= 1 << server.index();
+                if (queryTimeoutMillis > 0) {
+                    server.timeOutCommits(queryTimeoutMillis);
+                }
                 // a pool has a limited number of connections
                 if (server.waitingCommits() < 5) {
                     server.write(transaction -> onAck(server, transaction));
@@ -103,7 +109,8 @@ final class Applications {
         }
         if (server == null || server.clientGeneration() != client.generation || !server.isWritable()) {
             server = client.published == null ? null : sim.servers.get(client.published);
-            if (server != null && (!responds(server, dataCentre) || server.isOutOfConnections())) {
+            if (server != null
+                    && (!responds(server, dataCentre) || server.isOutOfConnections() || server.refusesApplications())) {
                 server = null;
             }
             client.server = server;

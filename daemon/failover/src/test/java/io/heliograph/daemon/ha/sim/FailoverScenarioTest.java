@@ -965,11 +965,11 @@ class FailoverScenarioTest extends Scenario {
         cuts.forEach(Runnable::run);
         expectFailover();
         db1.restart(true);
-        sim.expect("that is shown", 10_000, () -> sim.status().condition() == Condition.ERRANT_TRANSACTIONS);
+        sim.expect("that is shown", 10_000, () -> sim.status().has(Condition.ERRANT_TRANSACTIONS));
 
         sim.operator.repairServers();
         sim.run(3_000);
-        sim.expectAlways("it is not shown", 60_000, () -> sim.status().condition() != Condition.ERRANT_TRANSACTIONS);
+        sim.expectAlways("it is not shown", 60_000, () -> !sim.status().has(Condition.ERRANT_TRANSACTIONS));
     }
 
     @Test

@@ -4,6 +4,8 @@ import io.heliograph.command.Command;
 import io.heliograph.command.LossFinding;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.ServerState.NoLossProof;
+import io.heliograph.command.Step;
+import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.fsm.RegisteredCluster;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,7 +18,8 @@ import java.util.stream.Stream;
  *   <li>They never get the finding <i>not acknowledged</i>.
  *   <li>If the count that shows them has survived until the fence, the finding is <i>possibly acknowledged</i>.
  *   <li>A master that has acknowledged no write without an ACK raises no alarm, unless it has restarted, or the
- *       operator has changed servers by hand. A vanished replica that returns with extra transactions also raises one.
+ *       operator has changed servers by hand. A vanished replica that returns with extra transactions also raises one,
+ *       and so does a failover that has reported a possible loss.
  * </ol>
  */
 final class Findings {
@@ -69,6 +72,7 @@ final class Findings {
                                                 .of(replica)
                                                 .isDiverged())
                                 || sim.operator.mustTidy
+                                || wasReplacedWithoutProof(server)
                                 || !server.status()
                                         .runId()
                                         .equals(before.roles()
@@ -87,6 +91,14 @@ final class Findings {
                     .forEach(change -> checkFinding(
                             sim.servers.get(change.from()), record.loss().finding()));
         }
+    }
+
+    /** The ACKs of its commits may then have come from a replica that the failover has passed over. */
+    private boolean wasReplacedWithoutProof(SimServer server) {
+        return sim.log.state().history().lastReplacing(Simulation.ALIAS, server.address()).stream()
+                .anyMatch(change -> Step.first(Step.Type.DATA_LOSS, change.timeline()).stream()
+                        .anyMatch(step ->
+                                !step.text().contains(TimelineText.finding(LossFinding.POSSIBLY_ACKNOWLEDGED))));
     }
 
     private void checkFinding(SimServer server, LossFinding finding) {

@@ -298,9 +298,10 @@ class LastingFaultsScenarioTest extends Scenario {
                 .hasSize(cause.equals("reaches the master") ? 1 : 0);
     }
 
-    /** Returns when {@code db3} has vanished. It is frozen, and retries its connection often. */
+    /** Returns when {@code db3} has vanished. It is frozen, retries its connection often, and has a new address. */
     private void startWithVanishedReplica(Setup setup) {
         start(setup);
+        last.evadesBar = true;
         last.setConnectRetry(100);
         last.freeze();
         expectVanished(last);

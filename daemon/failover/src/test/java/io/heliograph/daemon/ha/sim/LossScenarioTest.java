@@ -181,7 +181,8 @@ class LossScenarioTest extends Scenario {
         sim.run(5_000);
 
         assertThat(last.replicatesFrom(db1)).isTrue();
-        assertThat(sim.status().message()).contains(last.address() + " has transactions that the cluster lacked");
+        assertThat(awaitText(Condition.ERRANT_TRANSACTIONS, 0))
+                .contains(last.address() + " has transactions that the cluster lacked");
         assertThat(ready().candidates()).containsExactly(db2.address());
     }
 

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.command.Command;
+import io.heliograph.command.LossOutcome;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.ha.explain.TimelineText;
@@ -51,6 +52,11 @@ final class Losses {
     void onFailover(SimServer old, Reparent reparent, List<SimServer.Transaction> lost) {
         Failover failover = new Failover(reparent, new ArrayList<>(lost));
         failovers.put(old, failover);
+        sim.check(
+                lost.isEmpty()
+                        || !(changeOf(old).outcome() instanceof LossOutcome.Kept)
+                        || sim.safety.isUnforeseeable(lost),
+                "S2: " + lost.size() + " writes are lost, and the outcome is that none is");
         Matcher total = TOTAL.matcher(failover.report());
         sim.check(
                 !total.find() || lostMillis(old) <= 1_000 * Long.parseLong(total.group(1)),
@@ -85,7 +91,21 @@ final class Losses {
             sim.check(
                     record.loss().count() >= lost,
                     "S2: " + old + " had " + lost + " lost writes, and the history says " + record.loss());
+            sim.check(
+                    lost == 0 || !(change.outcome() instanceof LossOutcome.Kept),
+                    "S2: " + old + " had " + lost + " lost writes, and the outcome is that none is lost");
         }
+        sim.check(
+                !(change.outcome() instanceof LossOutcome.Kept) || !sim.safety.findings.hasLostCommits(old),
+                "S2: " + old + " has released commits, and the outcome is that none is lost");
+    }
+
+    private MasterChange changeOf(SimServer old) {
+        return sim.log
+                .state()
+                .history()
+                .lastReplacing(Simulation.ALIAS, old.address())
+                .orElseThrow();
     }
 
     /** The period of acknowledged writes that the failover of this master has lost so far. */

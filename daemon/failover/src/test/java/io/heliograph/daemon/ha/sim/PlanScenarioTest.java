@@ -11,7 +11,6 @@ import io.heliograph.daemon.ha.model.ClusterView;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.FailoverPlan;
-import io.heliograph.daemon.ha.plan.Loss;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.plan.Situation;
 import io.heliograph.daemon.ha.topology.DataLoss;
@@ -68,11 +67,9 @@ class PlanScenarioTest extends Scenario {
         db2.kill();
 
         assertThat(automaticPlan().blockers()).isEmpty();
-        assertThat(automaticPlan().loss().kind()).isEqualTo(Loss.Kind.NONE);
-        assertThat(plan(sim.operator.read(), Request.failover(null, true, ""))
-                        .loss()
-                        .kind())
-                .isEqualTo(Loss.Kind.UNKNOWN);
+        assertThat(automaticPlan().isLossless()).isTrue();
+        assertThat(plan(sim.operator.read(), Request.failover(null, true, "")).isBounded())
+                .isFalse();
     }
 
     @Test
@@ -86,7 +83,7 @@ class PlanScenarioTest extends Scenario {
                 Request.AUTOMATIC);
 
         assertThat(plan.blockers()).extracting(Blocker::server).contains(last.address());
-        assertThat(plan.loss().kind()).isEqualTo(Loss.Kind.UNKNOWN);
+        assertThat(plan.isBounded()).isFalse();
     }
 
     @Test
@@ -100,8 +97,8 @@ class PlanScenarioTest extends Scenario {
 
         assertThat(plan.candidate()).isEqualTo(sim.db(3).address());
         assertThat(plan.donors()).containsExactly(last.address());
-        assertThat(plan.loss().kind()).isEqualTo(Loss.Kind.NONE);
-        assertThat(plan.loss().transactions().isEmpty()).isTrue();
+        assertThat(plan.isLossless()).isTrue();
+        assertThat(plan.missingTransactions().isEmpty()).isTrue();
     }
 
     @Test
@@ -111,7 +108,7 @@ class PlanScenarioTest extends Scenario {
 
         assertThat(automaticPlan().resumesMaster()).isTrue();
         assertThat(automaticPlan().blockers()).isEmpty();
-        assertThat(automaticPlan().loss().kind()).isEqualTo(Loss.Kind.NONE);
+        assertThat(automaticPlan().isLossless()).isTrue();
     }
 
     @Test
@@ -177,7 +174,7 @@ class PlanScenarioTest extends Scenario {
 
         expectBlockerOn(last, automaticPlan());
         expectBlockerOn(last, manualPlan(false));
-        assertThat(automaticPlan().loss().kind()).isEqualTo(Loss.Kind.UNKNOWN);
+        assertThat(automaticPlan().isBounded()).isFalse();
     }
 
     @Test
@@ -205,8 +202,9 @@ class PlanScenarioTest extends Scenario {
         db2.beginReadOnly();
 
         expectBlockerOn(db2, manualPlan(false));
-        assertThat(manualPlan(true).loss().kind()).isEqualTo(Loss.Kind.BOUNDED);
-        assertThat(manualPlan(true).loss().transactions().size())
+        assertThat(manualPlan(true).isLossless()).isFalse();
+        assertThat(manualPlan(true).isBounded()).isTrue();
+        assertThat(manualPlan(true).missingTransactions().size())
                 .isEqualTo(db2.missingOn(sim.db(3)).size());
     }
 

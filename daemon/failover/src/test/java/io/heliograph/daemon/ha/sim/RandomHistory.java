@@ -52,6 +52,7 @@ final class RandomHistory {
         }
         setup.hasDeclaredNodes = seed % 4 != 0;
         setup.showsHeartbeats = seed % 5 != 0;
+        setup.staysAtFirstLevel = seed % 13 < 2;
         if (seed % 7 == 3) {
             setup.stallTimeout(8_000);
         }
@@ -64,6 +65,8 @@ final class RandomHistory {
         setup.isAutoRebuild = setup.canRebuild && setup.requiredAcks > 0 && rebuilds.nextInt(4) > 0;
         sim = new Simulation(seed, setup);
         sim.rebuilds.copyMillis = List.of(500, 3_000, 12_000).get(rebuilds.nextInt(3));
+        sim.applications.queryTimeoutMillis = setup.requiredAcks > 0 && setup.isAutomatic && seed % 19 < 6 ? 1_000 : 0;
+        sim.servers.all().forEach(each -> each.evadesBar = seed % 23 < 6);
         sim.rebuilds.listsHistory = seed % 3 == 0;
         faults = new Faults(sim, profile, random.split());
         rareStates = new RareStates(sim);

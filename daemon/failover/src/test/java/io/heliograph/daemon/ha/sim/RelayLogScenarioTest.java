@@ -291,7 +291,7 @@ class RelayLogScenarioTest extends Scenario {
 
         assertThat(sim.operator
                         .preflight(List.of("heliograph", "failover", "orders"))
-                        .loss())
-                .hasValueSatisfying(loss -> assertThat(loss.isNone()).isFalse());
+                        .failoverPlan())
+                .hasValueSatisfying(plan -> assertThat(plan.isLossless()).isFalse());
     }
 }

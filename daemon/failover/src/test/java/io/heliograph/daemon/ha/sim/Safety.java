@@ -19,6 +19,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,15 +46,17 @@ import org.jspecify.annotations.Nullable;
  *       must have the warning {@code NOT_FENCED}, and the timeline the step of that name.
  *   <li>The maximum data loss does not count the writes that a master acknowledges while no node of the quorum reaches
  *       it. The timeline must report a loss; {@link Losses} checks its size.
- *   <li>After a restore, or a promotion or publication by hand, the old master is not fenced. If the operator promotes
+ *   <li>After a restore, the old master is not fenced. After a promotion or publication by hand, it is not fenced
+ *       while a replica follows it, or without automatic failover. If the operator promotes
  *       two servers, the earlier one may be published, provided that it has every acknowledged write. {@link Warnings}:
  *       every other writable server has a condition.
  *   <li>Writes are not protected after the operator has turned semi-sync off. {@link Warnings}: readiness is blocked,
  *       with a condition.
- *   <li>A commit that its server has released without an ACK may be lost. {@link Findings} checks how that is reported.
- *   <li>A write that only a vanished replica has acknowledged may be lost, if that replica has regained the master
- *       after the nodes last saw the master. Readiness must have the warning {@code VANISHED_REPLICA}, and {@link
- *       Findings} applies.
+ *   <li>A commit that its server has released without an ACK may be lost: by a killer that was connected already, or by
+ *       a shutdown before a node has disconnected its client. {@link Findings} checks how that is reported.
+ *   <li>A write that only a vanished replica has acknowledged may be lost, if that replica has changed or shares its
+ *       address, and has regained the master after the nodes last saw the master. Readiness must have the warning
+ *       {@code VANISHED_REPLICA}, and {@link Findings} applies.
  *   <li>S4 lets the leader stop the receiver of a replica that a failover has ignored, even during a pause or
  *       maintenance. That is part of the old master's fence. The warning is again {@code VANISHED_REPLICA}.
  * </ol>
@@ -86,6 +89,7 @@ final class Safety {
 
     static final long FENCE_MILLIS = 8_000;
     static final long NOTICE_MILLIS = 3_000;
+    private static final long DISCONNECT_AFTER_MILLIS = 10_000;
     private static final long PROBE_INTERVAL_MILLIS = 1_100;
     private static final long FLUSH_NOTICE_MILLIS = 2_000;
     private static final long PURGE_NOTICE_MILLIS = 11_000;
@@ -111,6 +115,9 @@ final class Safety {
 
     /** Since when the same leader could have observed and fenced each server. */
     private final long[] observableSince = new long[SimServers.MAX_SERVERS];
+
+    /** Since when each server that a publication has replaced is due for its fence. */
+    private final long[] displacedSince = new long[SimServers.MAX_SERVERS];
 
     /** When the log last stopped naming each server as the one that may be writable. */
     private final long[] supersededAt = new long[SimServers.MAX_SERVERS];
@@ -186,6 +193,7 @@ final class Safety {
         List<SimServer> senders =
                 server.lastAcks.stream().mapToObj(index -> sim.db(index + 1)).toList();
         if (!senders.isEmpty()
+                && senders.stream().allMatch(each -> each.evadesBar || each.sharesHost)
                 && senders.stream()
                         .map(each -> sim.cluster().roles().of(each.address()))
                         .allMatch(each ->
@@ -273,7 +281,11 @@ final class Safety {
         }
         boolean isPaused = node.state().pausedUntil(known) > node.wallMillis();
         boolean isInMaintenance = known.isInMaintenance(server, node.wallMillis());
-        boolean isFencing = operation instanceof Operation.Fence || operation instanceof Operation.DisconnectClients;
+        boolean isFencing = operation instanceof Operation.Fence
+                || operation instanceof Operation.DisconnectClients
+                || (known.roles().of(server).isOldMaster()
+                        && (operation instanceof Operation.PersistFence
+                                || operation instanceof Operation.ConfigureMaster));
         boolean isOfRebuild = known.roles().isOutOfService(server) || operation instanceof Operation.StopClone;
         if (known.isChangingMaster() || isFencing || isOfRebuild || !(isPaused || isInMaintenance)) {
             return;
@@ -312,7 +324,21 @@ final class Safety {
     private static boolean mayBeWritable(RegisteredCluster cluster, HostPort server) {
         return cluster.master().address().equals(server)
                 && !cluster.isDemoting()
-                && (cluster.isReparenting() || cluster.roles().protection() == RoleState.Protection.RELEASING_COMMITS);
+                && (cluster.isReparenting()
+                        || cluster.roles().protection() == RoleState.Protection.RELEASING_COMMITS
+                        || cluster.roles().of(server).displacement() == ServerState.Displacement.FENCED);
+    }
+
+    /** S6: outside a fence, no client is killed early. An ACK can still arrive just after the decision. */
+    void onDisconnectingUsers(SimNode node, SimServer server) {
+        sim.trace(node + " -> " + server + ": disconnect the waiting users");
+        sim.check(
+                server.waitingCommits() == 0
+                        || server.hasCommitWaitingSince(sim.now() - DISCONNECT_AFTER_MILLIS)
+                        || !server.isRunning()
+                        || !node.reaches(server)
+                        || sim.now() - sim.applications.lastAckTime() < NOTICE_MILLIS,
+                "S6: " + node + " disconnects clients whose commits have waited for less than ten seconds");
     }
 
     /** A fault delays or fails a statement. */
@@ -416,6 +442,12 @@ final class Safety {
         sim.check(
                 reparent.timeline().stream().anyMatch(step -> step.type() == Step.Type.DATA_LOSS),
                 problem + ", and the timeline reports no loss");
+    }
+
+    /** Whether the operator had turned semi-sync off for all these writes. No node need have seen that in time. */
+    boolean isUnforeseeable(List<SimServer.Transaction> lost) {
+        return sim.setup.requiredAcks > 0
+                && acks.stream().filter(ack -> lost.contains(ack.transaction())).noneMatch(Ack::isProtected);
     }
 
     /** From now on, this server's writes count, and those that it lacks are lost. */
@@ -644,6 +676,7 @@ final class Safety {
             }
             visibleAt[server.index()] = isVisible(server) ? sim.now() : visibleAt[server.index()];
             trackFlushing(server);
+            checkDisplaced(server);
             if (server.isWritable() && replaced.containsKey(server) && server != sim.master()) {
                 sim.check(
                         sim.now() - observableSince[server.index()] < FENCE_MILLIS,
@@ -651,6 +684,26 @@ final class Safety {
             }
         }
         term = sim.log.term();
+    }
+
+    /** S4: a master that a publication has replaced is fenced once its successor works, and its replicas have left. */
+    private void checkDisplaced(SimServer server) {
+        boolean isDue = sim.cluster().roles().of(server.address()).isDisplaced()
+                && server != sim.master()
+                && server.isWritable()
+                && sim.master().isWritable()
+                && !sim.cluster().isChangingMaster()
+                && !sim.log.state().isPausedByRestore()
+                && server.status().semiSyncClients() == 0
+                && sim.servers.all().stream().noneMatch(each -> each.source() == server);
+        displacedSince[server.index()] = isDue ? displacedSince[server.index()] : sim.now();
+        long since = LongStream.of(
+                        displacedSince[server.index()],
+                        observableSince[server.index()],
+                        observableSince[sim.master().index()])
+                .max()
+                .orElseThrow();
+        sim.check(sim.now() - since < 2 * FENCE_MILLIS, "S4: the displaced master " + server + " is not fenced");
     }
 
     private void trackFlushing(SimServer server) {

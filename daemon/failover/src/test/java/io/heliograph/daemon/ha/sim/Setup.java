@@ -55,6 +55,9 @@ final class Setup {
     boolean hasEvents;
 
     /** Whether the monitoring user may read the heartbeats of a MySQL replica. */
+    /** As during a rolling upgrade. */
+    boolean staysAtFirstLevel;
+
     boolean showsHeartbeats = true;
 
     /** Whether each node knows its data centre. */

@@ -107,7 +107,7 @@ class SetupScenarioTest extends Scenario {
         heliograph(ENABLE);
 
         sim.expectAlways("semi-sync is off", 10_000, () -> !db1.waitsForAcks());
-        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.UNPROTECTED);
+        assertThat(blocker().kind()).isEqualTo(Blocker.Kind.COMMITTING_ALONE);
         List.of(db2, last).forEach(each -> each.setReceiveLag(0));
         expectReady(5_000);
     }

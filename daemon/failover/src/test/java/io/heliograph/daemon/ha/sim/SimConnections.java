@@ -139,6 +139,12 @@ final class SimConnections {
         return blocked == null ? status : status.with(blocked.withHolder(server.lockHolder));
     }
 
+    void watchCommits(SimServer master) {
+        if (receives(master) && !master.isOutOfConnections()) {
+            master.demandWatch();
+        }
+    }
+
     void disconnect(HostPort address) {
         monitors.remove(address);
     }

@@ -1,12 +1,15 @@
 package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Measure;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -52,9 +55,26 @@ public final class SimExecution<T> {
         this.session = session;
         if (operation instanceof Operation.Demote) {
             demote();
-        } else if (operation instanceof Operation.Fence) {
-            fence();
+        } else if (operation instanceof Operation.Fence fence) {
+            boolean blocks = fence.blocksAllUsers()
+                    && server.isMariaDb()
+                    && server.status().fencingAcks() == 0;
+            if (blocks) {
+                configureMaster(new Operation.ConfigureMaster(1, Measure.BLOCK_TIMEOUT_MILLIS));
+            }
+            fence(blocks || server.waitsForAcks());
             verifyFence();
+        } else if (operation instanceof Operation.PersistFence) {
+            add("persist super_read_only", () -> {
+                server.hasPersistedFence = true;
+                server.beginReadOnly();
+            });
+        } else if (operation instanceof Operation.BarReplicas bar) {
+            List<SimServer> replicas = bar.replicas().stream()
+                    .filter(replica -> !sharesHost(replica, bar.otherReplicas()))
+                    .map(server.servers()::get)
+                    .toList();
+            add("bar " + replicas, () -> result = server.bar(replicas, bar.fingerprint()));
         } else if (operation instanceof Operation.DisconnectClients) {
             add("kill clients", server::killClients);
         } else if (operation instanceof Operation.StopReceiver stop) {
@@ -83,20 +103,12 @@ public final class SimExecution<T> {
         } else if (operation instanceof Operation.ConfigureReplica replica) {
             configureReplica(replica);
         } else if (operation instanceof Operation.ConfigureMaster master) {
-            add("enable semi-sync", () -> {
-                server.setSendsAcks(false);
-                server.setAckTimeout(master.ackTimeoutMillis());
-                server.setWaitsWithoutReplicas(true);
-                server.setRequiredAcks(master.requiredAcks());
-                server.setWaitsForAcks(true);
-            });
+            configureMaster(master);
         } else if (operation instanceof Operation.SetSemiSync set) {
             add("set semi-sync " + set.isEnabled(), () -> server.setWaitsForAcks(set.isEnabled()));
         } else if (operation instanceof Operation.KillDumpThread kill) {
             SimServer replica = server.servers().get(kill.replica());
-            boolean sharesHost = replica.sharesHost
-                    || kill.otherReplicas().stream().anyMatch(other -> other.host()
-                            .equals(kill.replica().host()));
+            boolean sharesHost = sharesHost(kill.replica(), kill.otherReplicas());
             add("kill the dump thread", () -> result = !sharesHost && server.killDumpThread(replica));
         } else if (operation instanceof Operation.WriteMarker) {
             commit("write a marker", QUERY_TIMEOUT_MILLIS, () -> {});
@@ -119,6 +131,27 @@ public final class SimExecution<T> {
             enableEvents(enable.disabled());
         } else {
             throw new IllegalArgumentException("the model lacks " + operation);
+        }
+    }
+
+    private boolean sharesHost(HostPort replica, List<HostPort> others) {
+        return server.servers().get(replica).sharesHost
+                || others.stream().anyMatch(other -> other.host().equals(replica.host()));
+    }
+
+    private void configureMaster(Operation.ConfigureMaster master) {
+        add("enable semi-sync", () -> {
+            server.setSendsAcks(false);
+            server.setAckTimeout(master.ackTimeoutMillis());
+            server.setWaitsWithoutReplicas(true);
+            server.setRequiredAcks(master.requiredAcks());
+            server.setWaitsForAcks(true);
+        });
+    }
+
+    private void lift(Measure measure) {
+        if (measure.isOn(server.status())) {
+            add("lift " + measure, () -> server.lift(measure));
         }
     }
 
@@ -145,8 +178,7 @@ public final class SimExecution<T> {
         }));
     }
 
-    private void fence() {
-        boolean waitedForAcks = server.waitsForAcks();
+    private void fence(boolean waitedForAcks) {
         statements.add(new Statement(
                 "set read_only", server::beginReadOnly, this::isReadOnly, READ_ONLY_LOCK_DELAY_MILLIS, () -> {}));
         add("kill clients", () -> {
@@ -190,7 +222,10 @@ public final class SimExecution<T> {
             add("stop replica", server::stopReplication);
             add("reset replica all", () -> server.changeSource(null));
         }
-        if (promote.requiredAcks() > 0) {
+        lift(Measure.PERSISTED_FENCE);
+        if (promote.requiredAcks() == 0) {
+            lift(Measure.COMMIT_BLOCK);
+        } else {
             add("disable ACKs", () -> server.setSendsAcks(false));
             add("set the semi-sync timeout and count", () -> {
                 server.setAckTimeout(promote.ackTimeoutMillis());
@@ -228,6 +263,7 @@ public final class SimExecution<T> {
         });
         if (server.waitsForAcks()) {
             add("kill committing clients", server::killClients);
+            lift(Measure.COMMIT_BLOCK);
             add("disable semi-sync", () -> server.setWaitsForAcks(false));
         }
         boolean setsTimeout =

@@ -342,6 +342,8 @@ final class SimNode {
                 connections.release();
             } else if (effect instanceof Effect.Disconnect disconnect) {
                 connections.disconnect(disconnect.server());
+            } else if (effect instanceof Effect.WatchCommits watch) {
+                connections.watchCommits(sim.servers.get(watch.master()));
             } else if (effect instanceof Effect.CancelRebuildJob cancel) {
                 sim.rebuilds.cancel(this, cancel.job());
             } else if (effect instanceof Effect.KillHook) {
@@ -412,6 +414,23 @@ final class SimNode {
                 connections.inspect(server, sim.catalogs::schemas, done::accept);
             } else if (inspection instanceof Inspection.ReadTables) {
                 connections.inspect(server, sim.catalogs::tables, done::accept);
+            } else if (inspection instanceof Inspection.Lift lift) {
+                connections.inspect(
+                        server,
+                        its -> {
+                            sim.trace(SimNode.this + " -> " + its + ": lift " + lift.measure());
+                            its.lift(lift.measure());
+                            return true;
+                        },
+                        done::accept);
+            } else if (inspection instanceof Inspection.IsSending) {
+                connections.inspect(server, SimServer::isSending, done::accept);
+            } else if (inspection instanceof Inspection.DisconnectWaitingUsers) {
+                sim.safety.onDisconnectingUsers(SimNode.this, server);
+                connections.inspect(server, SimServer::disconnectWaitingUsers, done::accept);
+            } else if (inspection instanceof Inspection.RequestAck) {
+                connections.inspect(
+                        server, its -> its.isWritable() && its.waitingCommits() > 0 && its.write(), done::accept);
             } else if (inspection instanceof Inspection.ReadCopyFacts) {
                 connections.inspect(server, sim.rebuilds::facts, done::accept);
             } else {

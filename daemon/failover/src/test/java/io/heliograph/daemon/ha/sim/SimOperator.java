@@ -151,6 +151,10 @@ final class SimOperator {
                 new ClusterSettings(each.kind(), each.servers(), each.policy(), change.apply(each.placement())));
     }
 
+    void disableAutomaticFailover() {
+        configure(settings -> settings.withPolicy(FailoverPolicy.manual(List.of())));
+    }
+
     void prefer(SimServer server) {
         place(each -> new Placement(each.dataCentres(), List.of(server.address()), each.isSameDcOnly()));
     }

@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Measure;
 import io.heliograph.daemon.db.MissingPrivileges;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
@@ -18,6 +19,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +52,12 @@ public final class SimServer {
 
     /** A connection to a silent peer times out after about this time ({@code tcp_retries2}). */
     private static final long TCP_TIMEOUT_MILLIS = 900_000;
+
+    /** The {@link Measure#COMMIT_WATCH} needs this long to raise the gate. */
+    private static final long GATE_DELAY_MILLIS = 400;
+
+    /** For how long the nodes' statements keep that watch running after the last demand, while ACKs arrive. */
+    private static final long WATCH_MILLIS = 60_000;
 
     private static final long FIRST_RUN = 1_700_000_000;
     private static final long DEFAULT_CONNECT_RETRY_MILLIS = 60_000;
@@ -193,6 +201,11 @@ public final class SimServer {
 
     private String outsideSourceId = "";
 
+    /** Whether its option file has {@code read_only}. */
+    boolean startsReadOnly = true;
+
+    boolean hasPersistedFence;
+
     // the process
     private State state = State.RUNNING;
     private long run = FIRST_RUN;
@@ -223,6 +236,17 @@ public final class SimServer {
     boolean hasAcknowledgedAlone;
     /** The ids of the transactions that it has reported as successful, although they still waited for an ACK. */
     private final BitSet released = new BitSet();
+
+    /** When the {@link Measure#COMMIT_WATCH} has last been asked for; -1 while it does not run. */
+    private long watchDemandedAt = -1;
+
+    private boolean hasLoginGate;
+
+    /** Since when commits have waited without any of them getting its ACK; -1 if none has. */
+    private long withoutAckSince = -1;
+
+    private Set<SimServer> barred = Set.of();
+    private String barFingerprint = "";
 
     private int requiredAcks = 1;
     private long ackTimeoutMillis = SimServers.DAY_MILLIS;
@@ -261,6 +285,12 @@ public final class SimServer {
 
     /** Whether another replica has its host, so that a master cannot tell their dump threads apart. */
     boolean sharesHost;
+
+    /** Whether it connects to its source from another address than the one that the nodes know. */
+    boolean evadesBar;
+
+    /** Whether its ACKs get lost, as on a connection that is about to break. */
+    boolean dropsAcks;
 
     /** How long its receiver needs to log in to its source. */
     public long handshakeMillis;
@@ -467,14 +497,101 @@ public final class SimServer {
                 hasFallenBack = true;
             }
             commitsWithAck += waitsForAcks && !hasFallenBack ? 1 : 0;
+            withoutAckSince = -1;
             commitsWithoutAck += hasFallenBack ? 1 : 0;
             complete(waiting.remove(0));
         }
+        watchCommits();
         if (isReadOnlyPending && waiting.isEmpty() && !hasLongStatement && !(isDiskFull() && isWritable)) {
             isReadOnlyPending = false;
             isWritable = false;
         }
     }
+
+    // ---- Heliograph's measures
+
+    void demandWatch() {
+        watchDemandedAt = isRunning() ? servers.now() : watchDemandedAt;
+    }
+
+    private void watchCommits() {
+        withoutAckSince = withoutAckSince < 0 && !waiting.isEmpty() ? servers.now() : withoutAckSince;
+        if (watchDemandedAt >= 0) {
+            hasLoginGate = waitsForAcks && withoutAckSince >= 0 && servers.now() - withoutAckSince >= GATE_DELAY_MILLIS;
+            boolean hasExpired = servers.now() - watchDemandedAt > WATCH_MILLIS && withoutAckSince < 0;
+            watchDemandedAt = !waitsForAcks || hasExpired ? -1 : watchDemandedAt;
+        }
+    }
+
+    /** Whether the {@link Measure#LOGIN_GATE} keeps the applications out now. */
+    boolean refusesApplications() {
+        return hasLoginGate && waiting.stream().anyMatch(commit -> isMariaDb || commit.client == null);
+    }
+
+    /** Returns the number of clients. */
+    int disconnectWaitingUsers() {
+        int clients =
+                (int) waiting.stream().filter(commit -> commit.client != null).count();
+        hasLoginGate |= isWritable && !isMariaDb && !waiting.isEmpty();
+        if (!isWritable || clients == 0) {
+            return 0;
+        }
+        killClients();
+        return clients;
+    }
+
+    /** Whether a replica has received only a part of a transaction. */
+    boolean isSending() {
+        return dumpThreads.keySet().stream().anyMatch(replica -> replica.transferEndsAt > servers.now());
+    }
+
+    /** Leaves out a replica that is connected. */
+    boolean bar(List<SimServer> replicas, String fingerprint) {
+        barred = replicas.stream()
+                .filter(replica -> !hasDumpThreadOf(replica) && !replica.isConnectedTo(this))
+                .collect(Collectors.toSet());
+        barFingerprint = fingerprint;
+        return !barred.isEmpty();
+    }
+
+    boolean bars(SimServer replica) {
+        return barred.contains(replica);
+    }
+
+    void lift(Measure measure) {
+        if (!measure.isOn(status())) {
+            return;
+        }
+        switch (measure) {
+            case COMMIT_WATCH -> watchDemandedAt = -1;
+            case LOGIN_GATE -> hasLoginGate = false;
+            case REPLICA_BAR -> barred = Set.of();
+            case COMMIT_BLOCK -> {
+                setWaitsForAcks(false);
+                setAckTimeout(10_000);
+            }
+            case PERSISTED_FENCE -> hasPersistedFence = false;
+        }
+    }
+
+    private void addMeasuresTo(Map<String, String> all) {
+        Map.of(
+                        Measure.COMMIT_WATCH,
+                        watchDemandedAt >= 0,
+                        Measure.LOGIN_GATE,
+                        hasLoginGate,
+                        Measure.REPLICA_BAR,
+                        !barred.isEmpty(),
+                        Measure.PERSISTED_FENCE,
+                        hasPersistedFence)
+                .forEach((measure, isOn) -> {
+                    if (isOn) {
+                        all.put(measure.key(), measure == Measure.REPLICA_BAR ? barFingerprint : "1");
+                    }
+                });
+    }
+
+    // ---- commits
 
     private void complete(Commit commit) {
         committed[commit.transaction.origin()] = commit.transaction.number();
@@ -647,6 +764,10 @@ public final class SimServer {
             failToConnect("Too many connections");
             return;
         }
+        if (from.bars(this) && !evadesBar) {
+            failToConnect("Aborted connection: init_connect command failed (error 1184)");
+            return;
+        }
         if (!from.acceptsReplicationLogin || hasOldPassword) {
             failToConnect("Access denied (error 1045)");
             return;
@@ -764,7 +885,7 @@ public final class SimServer {
             }
             sourcePosition++;
         }
-        if (isReceiverSemiSync) {
+        if (isReceiverSemiSync && !dropsAcks) {
             // an ACK names a position, and so covers everything before it
             int firstWaiting = from.binlog.size() - from.waiting.size();
             for (int i = 0; i < from.waiting.size() && firstWaiting + i < sourcePosition; i++) {
@@ -1032,7 +1153,17 @@ public final class SimServer {
         completeCommits();
     }
 
-    /** {@code KILL QUERY} for each waiting commit. MariaDB reports them as successful; on MySQL they keep waiting. */
+    /** The timeout of a driver, which logs in to {@link #cancelCommits}. */
+    void timeOutCommits(long timeoutMillis) {
+        if (hasCommitWaitingSince(servers.now() - timeoutMillis) && !refusesApplications()) {
+            cancelCommits();
+        }
+    }
+
+    /**
+     * {@code KILL QUERY} for each waiting commit, on an open connection. MariaDB reports them as successful; on MySQL
+     * they keep waiting.
+     */
     public void cancelCommits() {
         if (isMariaDb) {
             releaseCommits();
@@ -1320,6 +1451,10 @@ public final class SimServer {
         }
         state = next;
         dumpThreads.clear();
+        watchDemandedAt = -1;
+        withoutAckSince = -1;
+        hasLoginGate = false;
+        barred = Set.of();
         hasGlobalLock = false;
         isWritable = false;
         lock();
@@ -1360,7 +1495,10 @@ public final class SimServer {
         if (hasDefaultsAtStart) {
             setNetTimeout(60);
             setAckTimeout(10_000);
+        } else if (ackTimeoutMillis == Measure.BLOCK_TIMEOUT_MILLIS) {
+            setAckTimeout(SimServers.DAY_MILLIS);
         }
+        isWritable = !startsReadOnly && !hasPersistedFence;
         startReplication();
     }
 
@@ -1703,6 +1841,7 @@ public final class SimServer {
         Map<String, String> all = new HashMap<>(settings);
         all.put(ServerStatus.BINLOG_WRITES, Integer.toString(binlog.size() - loggedAtStart));
         connectionLimit.addTo(all);
+        addMeasuresTo(all);
         all.put(
                 isMariaDb ? "rpl_semi_sync_master_no_tx" : "rpl_semi_sync_source_no_tx",
                 Long.toString(commitsWithoutAck));

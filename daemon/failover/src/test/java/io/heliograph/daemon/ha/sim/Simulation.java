@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.sim;
 
 import io.heliograph.command.Command;
+import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.RoleState;
 import io.heliograph.daemon.db.Operation;
@@ -112,6 +113,9 @@ final class Simulation {
             nodes.add(new SimNode(this, i));
         }
         operator.addCluster();
+        if (!setup.staysAtFirstLevel) {
+            log.commit(null, new Command.RaiseLevel(FormatLevel.SUPPORTED.highest()));
+        }
         nodes.forEach(SimNode::start);
         log.elect(nodes.get(0));
         every(TICK_MILLIS, () -> {

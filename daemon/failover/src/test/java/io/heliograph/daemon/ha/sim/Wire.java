@@ -49,7 +49,8 @@ final class Wire {
                 report.hooks(),
                 report.node(),
                 report.dataCentre(),
-                report.isOverloaded());
+                report.isOverloaded(),
+                report.semiSyncOff());
     }
 
     private static ServerStatus transmit(ServerStatus status) {

@@ -81,6 +81,7 @@ class ConditionsTest {
                         List.of(),
                         List.of(),
                         List.of(),
+                        List.of(),
                         server -> true,
                         Duration.ofSeconds(seconds),
                         false)
@@ -163,7 +164,16 @@ class ConditionsTest {
                 List.of(new Blocker(Blocker.Kind.PAUSED, null, "restored", Advice.RESUME_AFTER_RESTORE)));
 
         Remedy remedy = new Conditions(
-                        cluster, dead, paused, List.of(), List.of(), List.of(), server -> true, Duration.ZERO, true)
+                        cluster,
+                        dead,
+                        paused,
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        server -> true,
+                        Duration.ZERO,
+                        true)
                 .status(ClusterStatus.INITIAL, Instant.EPOCH, condition -> condition)
                 .worst()
                 .remedy();

@@ -1,0 +1,40 @@
+package io.heliograph.daemon.ha.status;
+
+import io.heliograph.daemon.ha.model.ClusterView;
+import io.heliograph.daemon.ha.model.Sample;
+import io.heliograph.daemon.ha.model.Streak;
+import io.heliograph.daemon.ha.topology.AckSenders;
+import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.net.HostPort;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+
+/**
+ * Notices that ACKs are to come from another data centre, but that the master's neighbours send them. No decision
+ * depends on this class.
+ */
+public final class NeighbourAcks {
+
+    /** After a switchover or the set-up, a neighbour needs less time to leave the semi-sync set. */
+    private static final Duration GRACE = Duration.ofSeconds(3);
+
+    private final Streak lasting = new Streak();
+    private List<HostPort> neighbours = List.of();
+
+    /** Call for each periodic probe; {@code probes} includes it. */
+    public void observe(RegisteredCluster cluster, Sample<?> probe, Supplier<ClusterView> probes) {
+        HostPort master = cluster.master().address();
+        neighbours = cluster.roles().semiSyncSet().stream()
+                .filter(server -> AckSenders.isExcludedNeighbour(cluster, master, server)
+                        && !cluster.isReparenting()
+                        && probes.get().get(server).isConnected())
+                .toList();
+        lasting.observe(probe, !neighbours.isEmpty());
+    }
+
+    /** The neighbours on whose ACK alone a commit can succeed. */
+    public List<HostPort> servers() {
+        return lasting.heldFor(GRACE) ? neighbours : List.of();
+    }
+}

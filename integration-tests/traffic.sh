@@ -5,7 +5,7 @@
 #                                [--repeat N] [--picture FILE] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --promotions [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --endurance N [--seed N] [--server S] [--logs DIRECTORY] [--no-build]
-#   integration-tests/traffic.sh --partition plain|query-timeout|shutdown [--server S] [--logs DIRECTORY] [--no-build]
+#   integration-tests/traffic.sh --partition plain|query-timeout|shutdown|vanished [--repeat N] [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --dark 2+1+1|2+2+1|1+1+1|1+1 [--server S] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --upgrade [--former COMMIT|DIRECTORY] [--logs DIRECTORY] [--no-build]
 #   integration-tests/traffic.sh --pools [--server S] [--logs DIRECTORY] [--no-build]
@@ -59,13 +59,14 @@
 # "rounds=… acknowledged=… lost=0 split-brain=0 checksums=equal rebuilds=… saved-files=…". The exit code is 0 if it has these three
 # values, every round healed, and no node stopped. MariaDB needs mariadb-backup, which install-servers.sh installs.
 #
-# --partition cuts off the master's data centre in the same cluster, together with clients that use MySQL Connector/J. The last line
-# reads "finding=… missing=… saved=… unsaved=0 problems=0". The exit code is 0 if the cluster healed, every missing row was saved, and
-# the outcome is as below. MySQL also needs "install-servers.sh mysqlbinlog".
+# --partition cuts off the master's data centre in the same cluster, together with clients that use MySQL Connector/J, and with round
+# trips of 70 ms. --repeat gives the number of rounds. The last line reads "rounds=… acknowledged=… missing=0 problems=0". The exit code is
+# 0 if no acknowledged row is missing, and the cluster has healed. It also needs cc and /dev/net/tun, and for MySQL mysqlbinlog.
 #
-#   plain          the clients have a socket timeout; no row is missing, and the finding is not-acknowledged
-#   query-timeout  on MariaDB, the clients call setQueryTimeout; rows are missing, and the finding is possibly-acknowledged
-#   shutdown       on MySQL, the isolated master is restarted cleanly; rows are missing, and the finding is unknown
+#   plain          the clients have a socket timeout
+#   query-timeout  on MariaDB, the clients call setQueryTimeout with one second
+#   shutdown       on MySQL, the isolated master is restarted cleanly after twenty seconds
+#   vanished       a frozen replica vanishes first. After the failover, it thaws beside the old master, while the nodes have no quorum
 #
 # --dark takes the number of servers in each data centre, and puts round trips of 70 ms between the data centres. The leader's data centre
 # goes dark and returns twice: by a partition, and by a power cut. The run prints each time beside its target. A missed target does not
@@ -141,7 +142,7 @@ while [ $# -gt 0 ]; do
       options+=("$1" "$2") && shift
       ;;
     --partition)
-      [[ "$2" =~ ^(plain|query-timeout|shutdown)$ ]] || fail "--partition must be plain, query-timeout or shutdown, not '$2'"
+      [[ "$2" =~ ^(plain|query-timeout|shutdown|vanished)$ ]] || fail "--partition must be plain, query-timeout, shutdown or vanished, not '$2'"
       partition="$2" practice=reparent
       options+=("$1" "$2") && shift
       ;;
@@ -194,7 +195,7 @@ if [ "$promotions" = yes ]; then
   practice=hook
 fi
 if [ -n "$partition" ]; then
-  [ -z "$rounds$scenario_option" ] || fail "--partition excludes ${scenario_option:---endurance}"
+  [ -z "$rounds${scenario_option#--repeat}" ] || fail "--partition excludes ${scenario_option:---endurance}"
   [[ "$pools" = no && "$production" = no && "$upgrade" = no ]] || fail "--partition excludes --pools, --production and --upgrade"
   [ "$server" != mariadb-11.8 ] || fail "--partition excludes --server $server: it rebuilds with the installed mariadb-backup"
   [[ "$partition" != query-timeout || "$server" = mariadb ]] || fail "--partition query-timeout needs --server mariadb"
@@ -238,7 +239,7 @@ for tool in ip nft haproxy; do
 done
 [ "$production" = no ] || hash sysbench cc 2>/dev/null || fail "needs sysbench and cc; run integration-tests/install-servers.sh sysbench cc"
 [[ "$practice" != hook && "$practice" != common ]] || hash curl 2>/dev/null || fail "needs curl; run integration-tests/install-servers.sh curl"
-[ -z "$layout" ] || hash cc 2>/dev/null || fail "needs cc; run integration-tests/install-servers.sh cc"
+[ -z "$layout$partition" ] || hash cc 2>/dev/null || fail "needs cc; run integration-tests/install-servers.sh cc"
 length="$minutes minutes"
 [ -z "$layout" ] || length="dark ($layout)"
 [ -z "$rounds" ] || length="$rounds rounds"
@@ -269,7 +270,7 @@ make_namespaces 3 || fail "cannot create network namespaces"
 java=java
 [ -z "${JAVA_HOME:-}" ] || java="$JAVA_HOME/bin/java"
 launcher=("$java")
-if [[ "$production" = yes || -n "$layout" ]]; then
+if [[ "$production" = yes || -n "$layout$partition" ]]; then
   add_distance 3 70 || fail "cannot delay the packets between the data centres"
   # One disk cannot flush the commits of three busy servers. This mount is private to "ip netns exec", and ends with the run.
   launcher=(sh -c 'mount -t tmpfs traffic /dev/shm && exec "$@"' sh "$java" -Djava.io.tmpdir=/dev/shm)

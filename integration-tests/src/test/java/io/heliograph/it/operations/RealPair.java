@@ -175,6 +175,29 @@ final class RealPair implements ServerPair {
         return leader.inspect(ALIAS, address(1), new Inspection.DisconnectWriters());
     }
 
+    <T> T inspect(int server, Inspection<T> inspection) {
+        return valueOf(leader.inspect(ALIAS, address(server), inspection));
+    }
+
+    /** Runs an operation on server 1, as a leader with this replication login. */
+    <T> T executeAs(ReplicationLogin login, Operation<T> operation) {
+        leader.release(ALIAS);
+        try (AdminConnections other = new AdminConnections(probe, alias -> login)) {
+            valueOf(other.readLocked(ALIAS, address(1)));
+            return valueOf(other.execute(ALIAS, address(1), operation, () -> true));
+        }
+    }
+
+    /** Another node's connections, which the caller must close. */
+    static DatabaseProbe newNode() {
+        return DatabaseProbe.mysql(LOGINS, LOGINS, Patience.seconds(2));
+    }
+
+    /** Runs one statement as this user, whose password is {@link MariaDbReplicas#PASSWORD}. */
+    List<String> runAs(String user, String sql) throws SQLException {
+        return run(1, user, MariaDbReplicas.PASSWORD, List.of(sql));
+    }
+
     String either(String mariaDb, String mySql) {
         return isMariaDb ? mariaDb : mySql;
     }

@@ -88,7 +88,7 @@ final class Application implements AutoCloseable {
         String url = "jdbc:mysql://%s/heliograph?connectTimeout=%d&socketTimeout=%d"
                 .formatted(address, CONNECT_TIMEOUT.toMillis(), socketTimeout.toMillis());
         // the pauses differ, so that the timeouts of several applications do not all expire together
-        Duration pause = Duration.ofMillis(700 + 100L * (id % 10));
+        Duration pause = Duration.ofMillis(50 + 60L * (id % 16));
         return new Application(id, url, pause, pause, true, queryTimeout);
     }
 

@@ -93,12 +93,6 @@ final class Recipes {
         parts.add(startHaProxy(centre, cli, recipe));
     }
 
-    /** Starts HAProxy without Consul at this address. It closes all connections when its data centre is isolated. */
-    static HaProxy startProxyWithQuorumCheck(DataCentre centre, Path cli, String address) throws IOException {
-        String recipe = HaProxyGuide.withoutConsulWithQuorumCheck();
-        return startHaProxy(centre, cli, recipe.replace("127.0.0.1:3306", address));
-    }
-
     private static HaProxy startHaProxy(DataCentre centre, Path cli, String recipe) throws IOException {
         String configuration = recipe.lines()
                 // the guide has two servers

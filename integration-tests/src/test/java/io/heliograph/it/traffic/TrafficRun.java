@@ -103,10 +103,10 @@ public final class TrafficRun {
         Links links = new Links(centres);
         Endurance endurance = new Endurance(centres, links, heliograph, supervisor, hooks);
         if (options.containsKey("--partition")) {
-            Partition partition =
-                    new Partition(Partition.Kind.parse(options.get("--partition")), endurance, heliograph, links);
+            Partition partition = new Partition(
+                    Partition.Kind.parse(options.get("--partition")), centres, endurance, heliograph, links);
             parts.add(partition);
-            return partition.run();
+            return partition.run(Integer.parseInt(options.get("--repeat")));
         }
         if (options.containsKey("--dark")) {
             return endurance.run(new DataCentreLoss(centres, links, heliograph, supervisor, endurance));

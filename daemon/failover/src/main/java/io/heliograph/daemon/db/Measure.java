@@ -15,13 +15,18 @@ public enum Measure {
     LOGIN_GATE,
     /** {@code init_connect} keeps out vanished replicas. */
     REPLICA_BAR,
-    /** Semi-sync is on only so that an old MariaDB master acknowledges no commit, whoever makes it. */
+    /** Semi-sync is on only so that an old MariaDB master acknowledges no commit of any user. */
     COMMIT_BLOCK,
     /** An old MySQL master starts read-only. */
     PERSISTED_FENCE;
 
-    /** The semi-sync timeout by which a {@link #COMMIT_BLOCK} differs from the operator's semi-sync. */
-    public static final long BLOCK_TIMEOUT_MILLIS = 49 * ServerStatus.DAY_MILLIS;
+    /**
+     * A {@link #COMMIT_BLOCK} adds this to the operator's semi-sync timeout. That tells the two apart, and keeps the
+     * operator's value.
+     */
+    private static final long BLOCK_MILLIS = 777 * ServerStatus.DAY_MILLIS;
+
+    private static final long MAX_KEPT_MILLIS = 99 * ServerStatus.DAY_MILLIS;
 
     private final String key = name().toLowerCase(Locale.ROOT);
 
@@ -33,8 +38,19 @@ public enum Measure {
     /** False in a status that another node has probed. */
     public boolean isOn(ServerStatus status) {
         return this == COMMIT_BLOCK
-                ? status.isSemiSyncMaster() && status.semiSyncTimeoutMillis() == BLOCK_TIMEOUT_MILLIS
+                ? status.isSemiSyncMaster() && status.semiSyncTimeoutMillis() != operatorsTimeoutMillis(status)
                 : status.settings().containsKey(key);
+    }
+
+    /** The semi-sync timeout of this server with a {@link #COMMIT_BLOCK}. */
+    public static long blockTimeoutMillis(ServerStatus status) {
+        return BLOCK_MILLIS + Math.min(operatorsTimeoutMillis(status), MAX_KEPT_MILLIS);
+    }
+
+    /** The same without one. */
+    public static long operatorsTimeoutMillis(ServerStatus status) {
+        long kept = status.semiSyncTimeoutMillis() - BLOCK_MILLIS;
+        return kept >= 0 && kept <= MAX_KEPT_MILLIS ? kept : status.semiSyncTimeoutMillis();
     }
 
     /** Those that are on. */

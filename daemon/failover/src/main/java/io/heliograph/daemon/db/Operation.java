@@ -35,6 +35,9 @@ public sealed interface Operation<T> {
         }
     }
 
+    /** Sets the {@link Measure#COMMIT_BLOCK}. */
+    record BlockCommits() implements Operation<Boolean> {}
+
     /** Sets the {@link Measure#PERSISTED_FENCE}, unless the operator has persisted the same. */
     record PersistFence() implements Operation<Boolean> {}
 

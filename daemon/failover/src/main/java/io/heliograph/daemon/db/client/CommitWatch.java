@@ -75,9 +75,9 @@ final class CommitWatch {
     private static final String WATCH =
             """
             begin not atomic
-              declare due datetime default utc_timestamp() + interval 1 minute;
+              declare due datetime default sysdate() + interval 1 minute;
               declare polls, waiting, acks, last_acks bigint;
-              while @@global.rpl_semi_sync_master_enabled and utc_timestamp() < due and polls is null do
+              while @@global.rpl_semi_sync_master_enabled and sysdate() < due and polls is null do
                 set polls = if(get_lock(%1$s, 2), if(%2$s, 4, 0), null);
               end while;
               watching: while @@global.rpl_semi_sync_master_enabled and polls is not null do
@@ -85,7 +85,7 @@ final class CommitWatch {
                        sum(if(variable_name like '%%TX', variable_value, 0))
                   into waiting, acks from information_schema.session_status
                   where variable_name in ('RPL_SEMI_SYNC_MASTER_WAIT_SESSIONS', 'RPL_SEMI_SYNC_MASTER_YES_TX');
-                if acks <> last_acks and utc_timestamp() >= due then leave watching; end if;
+                if acks <> last_acks and sysdate() >= due then leave watching; end if;
                 set polls = if(acks <> last_acks, 0, polls) + (waiting > 0), last_acks = acks;
                 if polls >= 4 and not %2$s then %3$s;
                 elseif polls < 4 and %2$s then %4$s;

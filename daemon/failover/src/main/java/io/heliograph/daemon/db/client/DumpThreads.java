@@ -60,9 +60,11 @@ record DumpThreads(AdminSession admin, DatabaseProbe probe) {
         Set<String> users = new TreeSet<>(login == null ? List.of() : List.of(login.user()));
         threads.forEach(thread -> users.add(thread.getOrDefault("user", "")));
         String clients = operation.replicas().stream()
-                .filter(replica -> !sharesHost(replica, operation.otherReplicas())
-                        && idsOf(replica, threads).isEmpty())
-                .flatMap(replica -> probe.namesOf(replica).stream())
+                .filter(replica -> !sharesHost(replica, operation.otherReplicas()))
+                .map(probe::namesOf)
+                .filter(names -> threads.stream().map(DumpThreads::hostOf).noneMatch(host -> names.stream()
+                        .anyMatch(host::equalsIgnoreCase)))
+                .flatMap(List::stream)
                 .flatMap(host -> users.stream().map(user -> (user + "@" + host).toLowerCase(Locale.ROOT)))
                 .distinct()
                 .map(client -> "'" + HexFormat.of().withUpperCase().formatHex(SqlConnection.utf8(client)) + "'")
@@ -89,8 +91,11 @@ record DumpThreads(AdminSession admin, DatabaseProbe probe) {
 
     private List<String> idsOf(HostPort replica, List<Map<String, String>> threads) {
         return ServerSession.ids(threads.stream()
-                .filter(thread -> probe.isSameHost(
-                        replica, thread.getOrDefault("host", "").replaceFirst(":\\d+$", "")))
+                .filter(thread -> probe.isSameHost(replica, hostOf(thread)))
                 .toList());
+    }
+
+    private static String hostOf(Map<String, String> thread) {
+        return thread.getOrDefault("host", "").replaceFirst(":\\d+$", "");
     }
 }

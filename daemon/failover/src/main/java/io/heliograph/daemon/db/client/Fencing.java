@@ -4,8 +4,6 @@ import static io.heliograph.daemon.db.client.AdminSession.STATEMENT_TIMEOUT;
 import static io.heliograph.daemon.db.client.AdminSession.TIMEOUT;
 
 import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.Measure;
-import io.heliograph.daemon.db.RoleSettings;
 import io.heliograph.kv.ServerText;
 import java.io.IOException;
 import java.time.Duration;
@@ -156,7 +154,7 @@ final class Fencing {
      */
     long fence(boolean blocksAllUsers) throws ServerError, IOException {
         if (blocksAllUsers && admin.flavor().canBypassReadOnly() && admin.last().fencingAcks() == 0) {
-            admin.set(new RoleSettings(admin.last()).masterAssignments(1, Measure.BLOCK_TIMEOUT_MILLIS));
+            Measures.blockCommits(admin);
             admin.refresh();
         }
         CompletableFuture<Long> withoutAck = new CompletableFuture<>();
@@ -235,7 +233,7 @@ final class Fencing {
     /**
      * Runs kills while no write can begin on a MariaDB semi-sync master. Otherwise a client that has just reconnected
      * could join the group commit of a killed one, and be told of its success. The lock ends with its connection, and
-     * gives up by itself if a long statement delays it.
+     * times out if a long statement delays it.
      */
     <T> T whileWritesQueue(ServerRequest<T> kills) throws ServerError, IOException {
         if (admin.flavor().keepsKilledCommits() || !admin.last().isSemiSyncMaster()) {

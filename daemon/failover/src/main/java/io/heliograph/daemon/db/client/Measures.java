@@ -5,7 +5,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import java.io.IOException;
 import java.util.List;
 
-/** How each {@link Measure} is read and lifted, and how the {@link Measure#PERSISTED_FENCE} is set. */
+/** How each {@link Measure} is read and lifted, and how those of an old master are set. */
 final class Measures {
 
     /**
@@ -44,6 +44,14 @@ final class Measures {
         }
     }
 
+    /** Carries out {@link Operation.BlockCommits}. */
+    static void blockCommits(AdminSession admin) throws ServerError, IOException {
+        admin.set(List.of(
+                "rpl_semi_sync_master_timeout = " + Measure.blockTimeoutMillis(admin.last()),
+                "rpl_semi_sync_master_wait_no_slave = 1",
+                "rpl_semi_sync_master_enabled = 1"));
+    }
+
     /** Removes a measure if the last status shows it. */
     static void lift(AdminSession admin, Measure measure) throws ServerError, IOException {
         if (measure.isOn(admin.last())) {
@@ -59,8 +67,9 @@ final class Measures {
             case COMMIT_WATCH -> List.of("kill coalesce(is_used_lock(" + CommitWatch.LOCK + "), 0)");
             case LOGIN_GATE -> List.of(InitConnect.GATE.remove());
             case REPLICA_BAR -> List.of(InitConnect.BAR.remove());
-            case COMMIT_BLOCK -> List.of("set global %s = 0, global %s = default"
-                    .formatted(status.semiSyncVariable(true, "enabled"), status.semiSyncVariable(true, "timeout")));
+            case COMMIT_BLOCK -> List.of(
+                    "set global rpl_semi_sync_master_enabled = 0, global rpl_semi_sync_master_timeout = "
+                            + Measure.operatorsTimeoutMillis(status));
             case PERSISTED_FENCE -> List.of(
                     "reset persist if exists super_read_only",
                     "set persist init_replica = replace(@@global.init_replica, " + FENCE_MARK + ", '')",

@@ -118,6 +118,8 @@ public final class MySqlAdmin implements AutoCloseable {
             return fencing.demote();
         } else if (next instanceof Operation.Fence fence) {
             return fencing.fence(fence.blocksAllUsers());
+        } else if (next instanceof Operation.BlockCommits) {
+            Measures.blockCommits(admin);
         } else if (next instanceof Operation.PersistFence) {
             Measures.persistFence(admin);
         } else if (next instanceof Operation.BarReplicas bar) {

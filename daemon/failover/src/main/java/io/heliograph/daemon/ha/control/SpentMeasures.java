@@ -56,7 +56,9 @@ final class SpentMeasures {
             case COMMIT_BLOCK -> !policy.isAutomatic()
                     || !status.sources().isEmpty()
                     || (isServing && !policy.isLossless());
-            case PERSISTED_FENCE -> !policy.isAutomatic() || isServing;
+                // a clone relies on it
+            case PERSISTED_FENCE -> isServing
+                    || (!policy.isAutomatic() && !cluster.roles().isOutOfService(server));
         };
     }
 

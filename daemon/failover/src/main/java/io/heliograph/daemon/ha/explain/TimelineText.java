@@ -233,6 +233,10 @@ public final class TimelineText {
                 : measuredLoss(change.from(), loss) + (reported == null ? "" : ". During the failover: " + reported);
     }
 
+    public static String stoppedWithHungCommits(HostPort master) {
+        return master + " stopped while commits waited for an ACK, and a clean shutdown reports those as successful";
+    }
+
     public static String ignoresVanished(HostPort replica) {
         return "the vanished " + replica + " is assumed to send no semi-sync ACKs";
     }

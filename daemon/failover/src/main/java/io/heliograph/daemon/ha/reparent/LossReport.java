@@ -64,9 +64,9 @@ final class LossReport {
         if (!plan.isBounded() && (isReadOnly || round.reparent().semiSync().requiredAcks() > 0)) {
             parts.add(TimelineText.LOSS_UNKNOWN);
         }
-        boolean isPossiblyAcknowledged = !plan.resumesMaster()
-                && plan.isLossless()
-                && new Publication(round, candidate).outcome() instanceof LossOutcome.Lost;
+        LossOutcome outcome = new Publication(round, candidate).outcome();
+        boolean isPossiblyAcknowledged =
+                !plan.resumesMaster() && plan.isLossless() && outcome instanceof LossOutcome.Lost;
         if (!lost.isEmpty() && (!plan.isLossless() || isPossiblyAcknowledged)) {
             parts.add(TimelineText.lostTransactions(candidate, lost.sizeText(), master, lost));
         }
@@ -77,8 +77,10 @@ final class LossReport {
             parts.add(describePeriod(candidate));
         }
         parts.addAll(plan.caveats());
-        if (plan.outcome().equals(new LossOutcome.Unknown(LossOutcome.Cause.VANISHED_REPLICA))) {
+        if (outcome.equals(new LossOutcome.Unknown(LossOutcome.Cause.VANISHED_REPLICA))) {
             plan.assumedSilent().forEach(replica -> parts.add(TimelineText.ignoresVanished(replica)));
+        } else if (outcome.equals(new LossOutcome.Unknown(LossOutcome.Cause.UNCHECKED_COMMITS))) {
+            parts.add(TimelineText.stoppedWithHungCommits(master));
         }
         unfinishedFailoverWithLoss().ifPresent(earlier -> parts.add(TimelineText.lostInUnfinishedFailover(earlier)));
         return String.join("; ", parts);

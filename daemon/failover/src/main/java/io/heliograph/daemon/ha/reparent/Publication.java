@@ -11,6 +11,7 @@ import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.command.ServerState.Replacement;
 import io.heliograph.command.Verdict;
 import io.heliograph.daemon.ha.model.ProbeResult;
+import io.heliograph.daemon.ha.plan.Situation;
 import io.heliograph.daemon.ha.rebuild.AutoRebuild;
 import io.heliograph.daemon.ha.roles.NoLossProofs;
 import io.heliograph.daemon.ha.roles.Rejoining;
@@ -55,10 +56,21 @@ final class Publication {
         }
         boolean hasReleased =
                 !master.equals(old) && isLosslessFailover() && beginProof() instanceof NoLossProof.Refuted;
-        return hasReleased
-                ? new LossOutcome.Lost(
-                        Math.max(1, round.plan().missingTransactions().size()))
-                : round.plan().outcome();
+        if (hasReleased) {
+            return new LossOutcome.Lost(
+                    Math.max(1, round.plan().missingTransactions().size()));
+        }
+        LossOutcome planned = round.plan().outcome();
+        return planned instanceof LossOutcome.Kept && mayHaveReleasedAtShutdown()
+                ? new LossOutcome.Unknown(LossOutcome.Cause.UNCHECKED_COMMITS)
+                : planned;
+    }
+
+    /** MySQL reports success for the commits that hang when it shuts down, which looks like a crash from outside. */
+    private boolean mayHaveReleasedAtShutdown() {
+        return round.fence() instanceof Situation.Stopped
+                && round.at(master).server().flavor().keepsKilledCommits()
+                && (round.roles().hadHungCommits() || round.startOfBlockedWrites() != null);
     }
 
     RoleState roles() {

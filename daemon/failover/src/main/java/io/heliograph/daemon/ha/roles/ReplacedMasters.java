@@ -66,8 +66,7 @@ final class ReplacedMasters {
         return fencedMasters()
                 .filter(server -> round.at(server).server().flavor().canBypassReadOnly()
                         && round.at(server).server().fencingAcks() == 0)
-                .flatMap(server ->
-                        Action.run(server, new Operation.ConfigureMaster(1, Measure.BLOCK_TIMEOUT_MILLIS)).stream())
+                .flatMap(server -> Action.run(server, new Operation.BlockCommits()).stream())
                 .toList();
     }
 

@@ -22,8 +22,9 @@ import java.util.Optional;
  * repoint the replicas after a promotion, and repair a server after its restart. {@code docs/design/failover.md} has
  * the table of what the leader may change.
  *
- * <p>This class orders the parts: {@link Verdicts}, {@link ReplacedMasters}, {@link DisplacedMasters}, {@link MasterRole}, {@link Rejoining},
- * {@link ReplicaRole}, {@link SemiSyncSet}, {@link VanishedReplicas}, {@link ErrantRepair} and {@link Rebuilding}.
+ * <p>This class orders the parts: {@link Verdicts}, {@link ReplacedMasters}, {@link DisplacedMasters}, {@link
+ * MasterRole}, {@link Rejoining}, {@link ReplicaRole}, {@link SemiSyncSet}, {@link VanishedReplicas}, {@link
+ * ErrantRepair} and {@link Rebuilding}.
  *
  * <p>A round either commits a new {@link RoleState}, or runs operations that the committed one allows. So the log
  * always knows first, and any leader can finish what another one has begun. If a leader dies
@@ -171,6 +172,11 @@ public final class Roles {
     /** Whether the policy lets the leader turn semi-sync off on the master, and the missing ACKs are no fence. */
     public boolean mayCommitAlone() {
         return cluster.policy().isLossless() && !cluster.policy().isStrict() && semiSync.mayReleaseCommits();
+    }
+
+    /** Whether the master's commits had stopped getting ACKs when this node last saw it. */
+    public boolean hadHungCommits() {
+        return memory.hasLackedAcksFor(RoleMemory.HUNG_AFTER);
     }
 
     /** How long the master may wait for ACKs before it commits alone. */

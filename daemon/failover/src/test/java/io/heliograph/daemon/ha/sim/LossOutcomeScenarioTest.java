@@ -88,6 +88,20 @@ class LossOutcomeScenarioTest extends Scenario {
     }
 
     @Test
+    void when_the_nodes_watch_a_mysql_master_shut_down_with_hung_commits_then_the_outcome_is_unknown() {
+        start(Setup.semiSync(MYSQL, 3).strict());
+        cutFromMaster(db2);
+        cutFromMaster(last);
+        sim.run(8_000);
+
+        db1.shutDown();
+        expectFailover();
+
+        assertThat(sim.safety.findings.hasLostCommits(db1)).isTrue();
+        assertThat(change().outcome()).isEqualTo(new LossOutcome.Unknown(LossOutcome.Cause.UNCHECKED_COMMITS));
+    }
+
+    @Test
     void when_an_asynchronous_failover_lacks_writes_that_the_nodes_saw_then_they_are_lost_at_once() {
         start(Setup.asynchronous(MARIADB, 3));
         cutFromMaster(db2);

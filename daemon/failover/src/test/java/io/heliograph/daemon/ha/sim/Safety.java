@@ -285,7 +285,7 @@ final class Safety {
                 || operation instanceof Operation.DisconnectClients
                 || (known.roles().of(server).isOldMaster()
                         && (operation instanceof Operation.PersistFence
-                                || operation instanceof Operation.ConfigureMaster));
+                                || operation instanceof Operation.BlockCommits));
         boolean isOfRebuild = known.roles().isOutOfService(server) || operation instanceof Operation.StopClone;
         if (known.isChangingMaster() || isFencing || isOfRebuild || !(isPaused || isInMaintenance)) {
             return;

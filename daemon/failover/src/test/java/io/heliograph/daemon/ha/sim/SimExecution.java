@@ -60,10 +60,12 @@ public final class SimExecution<T> {
                     && server.isMariaDb()
                     && server.status().fencingAcks() == 0;
             if (blocks) {
-                configureMaster(new Operation.ConfigureMaster(1, Measure.BLOCK_TIMEOUT_MILLIS));
+                add("block all commits", server::blockCommits);
             }
             fence(blocks || server.waitsForAcks());
             verifyFence();
+        } else if (operation instanceof Operation.BlockCommits) {
+            add("block all commits", server::blockCommits);
         } else if (operation instanceof Operation.PersistFence) {
             add("persist super_read_only", () -> {
                 server.hasPersistedFence = true;

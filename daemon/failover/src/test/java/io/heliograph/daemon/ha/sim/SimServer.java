@@ -554,6 +554,12 @@ public final class SimServer {
         return !barred.isEmpty();
     }
 
+    void blockCommits() {
+        setAckTimeout(Measure.blockTimeoutMillis(status()));
+        setWaitsWithoutReplicas(true);
+        setWaitsForAcks(true);
+    }
+
     boolean bars(SimServer replica) {
         return barred.contains(replica);
     }
@@ -567,8 +573,8 @@ public final class SimServer {
             case LOGIN_GATE -> hasLoginGate = false;
             case REPLICA_BAR -> barred = Set.of();
             case COMMIT_BLOCK -> {
+                setAckTimeout(Measure.operatorsTimeoutMillis(status()));
                 setWaitsForAcks(false);
-                setAckTimeout(10_000);
             }
             case PERSISTED_FENCE -> hasPersistedFence = false;
         }
@@ -1495,8 +1501,8 @@ public final class SimServer {
         if (hasDefaultsAtStart) {
             setNetTimeout(60);
             setAckTimeout(10_000);
-        } else if (ackTimeoutMillis == Measure.BLOCK_TIMEOUT_MILLIS) {
-            setAckTimeout(SimServers.DAY_MILLIS);
+        } else if (!isPostgres) {
+            setAckTimeout(Measure.operatorsTimeoutMillis(status()));
         }
         isWritable = !startsReadOnly && !hasPersistedFence;
         startReplication();

@@ -1,5 +1,7 @@
 package io.heliograph.fsm;
 
+import io.heliograph.command.LossOutcome;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.ClusterSettings;
@@ -22,6 +24,7 @@ import io.heliograph.command.Reparent.Phase;
 import io.heliograph.command.RoleState;
 import io.heliograph.command.RoleState.Protection;
 import io.heliograph.command.ServerState;
+import io.heliograph.command.ServerState.Displacement;
 import io.heliograph.command.Step;
 import io.heliograph.fsm.CommandResult.Reason;
 import io.heliograph.kv.WriteSet;
@@ -444,6 +447,29 @@ class StateMachineReparentTest {
         assertThat(m.apply(promotion(reparent().id(), "db2:3306", false))).isInstanceOf(Refused.class);
         assertThat(m.done(promotion(reparent().id(), "db2:3306", true)).changed())
                 .isTrue();
+    }
+
+    @Test
+    void when_the_level_rises_then_a_publication_displaces_the_master_and_a_promotion_records_its_outcome() {
+        enableAutomaticFailover();
+        m.done(Machine.publish("orders", "db2:3306"));
+        assertThat(cluster().roles().all(ServerState::isDisplaced)).isEmpty();
+        m.done(new Command.RaiseLevel(Displacement.LEVEL));
+
+        m.done(Machine.publish("orders", "db1:3306"));
+        assertThat(cluster().roles().of(DB2).displacement()).isEqualTo(Displacement.DUE);
+        setRoles(cluster().roles().with(DB2, its -> its.withDisplacement(Displacement.FENCED)));
+        m.done(Machine.publish("orders", "db2:3306"));
+        assertThat(cluster().roles().of(DB2).displacement()).isEqualTo(Displacement.FENCED);
+        m.done(Machine.publish("orders", "db1:3306"));
+        assertThat(cluster().roles().all(ServerState::isDisplaced)).containsExactly(DB2);
+
+        begin(true);
+        LossOutcome lost = new LossOutcome.Lost(7);
+        m.done(new PromoteMaster(
+                reparent().id(), Machine.publish("orders", "db2:3306"), cluster().roles(), false, List.of(), 0, null, lost));
+        advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));
+        assertThat(history().get(history().size() - 1).outcome()).isEqualTo(lost);
     }
 
     @Test

@@ -44,6 +44,7 @@ final class Partition implements AutoCloseable {
     }
 
     private static final int CLIENTS = 16;
+    private static final Duration WARM_UP = Duration.ofSeconds(2);
     private static final Duration CUT_TIME = Duration.ofSeconds(20);
 
     /** Several attempts of a receiver to connect. */
@@ -70,6 +71,10 @@ final class Partition implements AutoCloseable {
     /** Returns whether no acknowledged row is missing, each outcome is as expected, and the cluster has healed. */
     boolean run(int rounds) throws IOException, SQLException {
         boolean isComplete = endurance.complete(() -> {
+            if (kind == Kind.VANISHED) {
+                // the first replicas have an account with all privileges, which no bar applies to
+                endurance.switchOver();
+            }
             // a commit that its client never cancels would hold back all later commits
             endurance.stopApplications();
             for (int round = 1; round <= rounds; round++) {
@@ -94,6 +99,7 @@ final class Partition implements AutoCloseable {
                     Application.withConnectorJ(id, old.database().address(), kind.socketTimeout, kind.queryTimeout));
         }
         endurance.awaitWrites(clients);
+        await(WARM_UP, Application.now());
         if (kind == Kind.VANISHED) {
             freezeUntilVanished(replica);
         }

@@ -68,8 +68,8 @@ final class BlockedCommits {
             return;
         }
         boolean isManaged = cluster.policy().isLossless() && status.isWritable() && status.isSemiSyncMaster();
-        boolean isMariaDb = !status.flavor().keepsKilledCommits();
-        if (isManaged && isMariaDb) {
+        boolean releasesOnKill = !status.flavor().keepsKilledCommits();
+        if (isManaged && releasesOnKill) {
             context.emit(new Effect.WatchCommits(server, status));
         }
         boolean isWaiting = isManaged
@@ -81,16 +81,16 @@ final class BlockedCommits {
         hasRequestedAck &= isWaiting;
         if (isBusy) {
             return;
-        } else if (!isWaiting && !isMariaDb && Measure.LOGIN_GATE.isOn(status)) {
+        } else if (!isWaiting && !releasesOnKill && Measure.LOGIN_GATE.isOn(status)) {
             inspect(server, new Inspection.Lift(Measure.LOGIN_GATE), done -> {});
         } else if (standstill.heldFor(STUCK_AFTER) && context.hasLostMajority()) {
-            act(server, isMariaDb, haveReplicasReceived(cluster, status, probes.get()));
+            act(server, releasesOnKill, haveReplicasReceived(cluster, status, probes.get()));
         }
     }
 
-    private void act(HostPort master, boolean isMariaDb, boolean isStuck) {
+    private void act(HostPort master, boolean releasesOnKill, boolean isStuck) {
         boolean isDue = standstill.heldFor(DISCONNECT_AFTER);
-        if (isMariaDb) {
+        if (releasesOnKill) {
             if (isStuck && isDue) {
                 disconnect(master);
             }

@@ -120,7 +120,7 @@ class ConsulTemplateIT {
                     "set global rpl_semi_sync_master_enabled = 0",
                     "set global rpl_semi_sync_slave_enabled = 0");
         }
-        configure(Map.of("autoFailover", true, "maxDataLoss", "30s"));
+        configure(Map.of("autoFailover", true, "maxDataLoss", "30s", "acceptUnboundedLoss", true));
         killMaster(master);
         int dead = master;
         master = awaitMasterOtherThan(dead);
@@ -148,7 +148,7 @@ class ConsulTemplateIT {
         unguarded.awaitMaster(unguarded.users(), first);
         startWriter("recipe", guarded);
         expectWritesOn(1);
-        configure(Map.of("autoFailover", true, "maxDataLoss", "30s"));
+        configure(Map.of("autoFailover", true, "maxDataLoss", "30s", "acceptUnboundedLoss", true));
 
         abortFailoverOf(1);
 

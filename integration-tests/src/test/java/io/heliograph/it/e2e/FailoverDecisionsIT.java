@@ -46,6 +46,7 @@ class FailoverDecisionsIT extends ReparentFixture {
     private String enableAutoFailover(Map<String, Object> settings) {
         Map<String, Object> body = new HashMap<>(settings);
         body.put("autoFailover", true);
+        body.put("acceptUnboundedLoss", settings.containsKey("maxDataLoss"));
         body.put("prefer", List.of(address(2)));
         StringBuilder warnings = new StringBuilder();
         await("automatic failover").atMost(SOON).pollDelay(Duration.ZERO).untilAsserted(() -> {

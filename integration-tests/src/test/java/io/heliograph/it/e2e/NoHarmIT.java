@@ -337,7 +337,7 @@ class NoHarmIT {
                 .orThrow();
         eventually(() ->
                 assertThat(cluster.replicaStatus(count, "Replica_IO_Running")).isEqualTo("Yes"));
-        heliograph("cluster configure " + alias + " --auto-failover " + options);
+        heliograph("cluster configure " + alias + " --auto-failover --accept-unbounded-loss " + options);
         eventually(() ->
                 assertThat(topology(alias).at("/readiness/ready").asBoolean()).isTrue());
     }

@@ -194,11 +194,16 @@ class PageActionsIT extends ReparentFixture {
         await("the promotion").atMost(SOON).until(() -> master() != 1);
         page.awaitText(server(master()), "Master", "writable");
         page.awaitText(".change", "Failover", "Writes stopped for");
+        page.awaitText("#loss", "Last change of master: No acknowledged write was lost.");
+        assertThat(page.count("#loss .banner")).isZero();
+        page.awaitText("#readiness", "new logins of the users whose commits wait");
         page.awaitText("#readiness", "blocked: cooldown");
         awaitReparentDone(node); // although the old master is dead
         await().atMost(SOON).until(() -> page.count("#operation") == 0);
         assertThat(page.text("main")).contains("cooldown until 20").doesNotContainPattern("T[0-9:.]+Z");
         page.inspect("cluster-blocked");
+        page.press("Acknowledge…");
+        page.awaitText("dialog", "No acknowledged write was lost.", "The cooldown would end");
     }
 
     @Test

@@ -83,7 +83,7 @@ class PrerequisitesIT {
         start(Product.MARIADB, 2, "--init-rpl-role=SLAVE");
         servers.run(2, "set global server_id = 1");
 
-        for (String command : List.of("doctor orders", ENABLE + " --max-data-loss 5s")) {
+        for (String command : List.of("doctor orders", ENABLE + " --max-data-loss 5s --accept-unbounded-loss")) {
             assertThat(heliograph(command, 1)).contains("has init_rpl_role = SLAVE", "has the same server_id");
         }
     }
@@ -259,7 +259,7 @@ class PrerequisitesIT {
 
         awaitEqualGtids(2);
         assertThat(note(2)).isEmpty();
-        assertThat(heliograph(ENABLE + " --max-data-loss 5s", 1))
+        assertThat(heliograph(ENABLE + " --max-data-loss 5s --accept-unbounded-loss", 1))
                 .contains(servers.address(2) + " has slave_exec_mode = IDEMPOTENT");
     }
 

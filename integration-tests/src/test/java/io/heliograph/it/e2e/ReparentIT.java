@@ -255,7 +255,7 @@ class ReparentIT extends ReparentFixture {
         databases.run(1, "set global rpl_semi_sync_master_timeout = 3000");
         configureReadOnlyStart(1);
         runInShell(
-                "heliograph cluster configure orders --auto-failover --max-data-loss 5s --failover-delay 5m --prefer "
+                "heliograph cluster configure orders --auto-failover --max-data-loss 5s --accept-unbounded-loss --failover-delay 5m --prefer "
                         + address(2));
         awaitReady(2);
 

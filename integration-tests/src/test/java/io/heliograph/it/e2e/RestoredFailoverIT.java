@@ -103,7 +103,15 @@ class RestoredFailoverIT {
             node.put(CLUSTER, Map.of("master", first, "servers", List.of(first, second)))
                     .orThrow();
             assertSucceeded(group.cli(
-                    "cluster", "configure", "orders", "--auto-failover", "--max-data-loss", "5s", "-e", endpoint));
+                    "cluster",
+                    "configure",
+                    "orders",
+                    "--auto-failover",
+                    "--max-data-loss",
+                    "5s",
+                    "--accept-unbounded-loss",
+                    "-e",
+                    endpoint));
             assertSucceeded(group.cli("pause", "orders", "--for", "1h", "-e", endpoint));
             databases.server(1).stop();
             await("empty keys").atMost(SOON).until(() -> isBlank(node));

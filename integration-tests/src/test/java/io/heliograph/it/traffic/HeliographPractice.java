@@ -282,7 +282,7 @@ final class HeliographPractice implements Practice {
     void enableAutoFailover() {
         ObjectNode settings = JSON.createObjectNode().put("autoFailover", true).put("force", true);
         if (allowsDataLoss) {
-            settings.put("maxDataLoss", MAX_DATA_LOSS.toSeconds() + "s");
+            settings.put("maxDataLoss", MAX_DATA_LOSS.toSeconds() + "s").put("acceptUnboundedLoss", true);
         }
         await(() -> send("PATCH", "/v1/clusters/orders", settings.toString()));
         await(() -> send("POST", "/v1/clusters/orders/acknowledge", "{}"));

@@ -211,7 +211,7 @@ public record ClusterSetup(
         return names.check(cluster.alias(), patch.added())
                 .flatMap(checked -> patch.applyTo(
                         cluster.settings().orElse(null), cluster.master().address()))
-                .flatMap(next -> checkHooks(cluster.policy(), next))
+                .flatMap(next -> checkHooks(cluster.policy(), next, patch.acceptUnboundedLoss()))
                 .thenWrite(next -> configure(cluster, next, patch.force(), prober));
     }
 
@@ -272,10 +272,19 @@ public record ClusterSetup(
     }
 
     /** Refuses a change that turns a setting on that needs a hook which this node lacks. */
-    Decision<ClusterSettings> checkHooks(FailoverPolicy current, ClusterSettings next) {
+    Decision<ClusterSettings> checkHooks(FailoverPolicy current, ClusterSettings next, boolean acceptsUnboundedLoss) {
         if (next.policy().isAutoRebuild() && !current.isAutoRebuild() && !controller.isConfigured(Hook.PRE_REBUILD)) {
             return Decision.conflict("--auto-rebuild needs a hook that saves errant transactions, and node " + nodeId
                     + " has none; set hooks.pre-rebuild on every node");
+        }
+        boolean hasNewBound = next.policy().isAsynchronous()
+                && !(current.isAsynchronous()
+                        && current.maxDataLossMillis() == next.policy().maxDataLossMillis());
+        if (hasNewBound && !acceptsUnboundedLoss && !controller.isConfigured(Hook.FENCE)) {
+            return Decision.conflict("--max-data-loss needs a fence hook, and node " + nodeId
+                    + " has none. A master that is only cut off keeps accepting writes, so the loss has no bound."
+                    + " Set hooks.fence on every node, or add --accept-unbounded-loss"
+                    + " (in a clusters file, accept-unbounded-loss: true)");
         }
         return Decision.of(next);
     }

@@ -59,7 +59,7 @@ public record Declaration(@Nullable List<HostPort> servers, @JsonUnwrapped Clust
             return new Decision.Rejected<>(new WriteOutcome.Invalid(
                     "the field servers is missing; only a monitored cluster has settings", "servers"));
         }
-        return new SettingsPatch(servers, null, options, true, false)
+        return new SettingsPatch(servers, null, options, true, false, false)
                 .applyTo(null, servers.get(0))
                 .map(Optional::of);
     }
@@ -107,7 +107,7 @@ public record Declaration(@Nullable List<HostPort> servers, @JsonUnwrapped Clust
      * @param declared null stops monitoring
      */
     static SettingsPatch patch(
-            @Nullable ClusterSettings current, @Nullable ClusterSettings declared, boolean isForced) {
+            @Nullable ClusterSettings current, @Nullable ClusterSettings declared, Declarations.Overrides overrides) {
         if (declared == null) {
             return SettingsPatch.stopMonitoring();
         }
@@ -119,6 +119,7 @@ public record Declaration(@Nullable List<HostPort> servers, @JsonUnwrapped Clust
                         .toList(),
                 ClusterOptions.of(declared),
                 true,
-                isForced);
+                overrides.acceptsUnboundedLoss(),
+                overrides.isForced());
     }
 }

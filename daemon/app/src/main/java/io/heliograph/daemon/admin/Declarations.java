@@ -51,6 +51,9 @@ public record Declarations(
      */
     public record Plan(@Nullable HostPort master, Supplier<WriteOutcome> write) {}
 
+    /** The checks that a request overrides; see {@link SettingsPatch}. */
+    public record Overrides(boolean isForced, boolean acceptsUnboundedLoss) {}
+
     /**
      * Checks a declaration, and finds the master of a new cluster. Changes nothing.
      *
@@ -58,27 +61,31 @@ public record Declarations(
      * @param declared null for an unmonitored cluster
      */
     public Decision<Plan> plan(
-            String alias, @Nullable RegisteredCluster known, @Nullable ClusterSettings declared, boolean isForced) {
+            String alias, @Nullable RegisteredCluster known, @Nullable ClusterSettings declared, Overrides overrides) {
         return setup.names()
                 .check(alias, declared == null ? List.of() : declared.servers())
-                .flatMap(checked -> planChecked(alias, known, declared, isForced))
+                .flatMap(checked -> planChecked(alias, known, declared, overrides))
                 .map(plan -> new Plan(plan.master(), () -> setup.names().registering(alias, plan.write())));
     }
 
     private Decision<Plan> planChecked(
-            String alias, @Nullable RegisteredCluster known, @Nullable ClusterSettings declared, boolean isForced) {
+            String alias, @Nullable RegisteredCluster known, @Nullable ClusterSettings declared, Overrides overrides) {
         if (declared == null) {
             return known == null
                     ? Decision.of(new Plan(null, () -> service.append(new Command.DeclareCluster(alias))))
-                    : planChange(known, null, isForced);
+                    : planChange(known, null, overrides);
         }
-        return setup.checkHooks(known == null ? FailoverPolicy.NONE : known.policy(), declared)
+        return setup.checkHooks(
+                        known == null ? FailoverPolicy.NONE : known.policy(),
+                        declared,
+                        overrides.acceptsUnboundedLoss())
                 .flatMap(checked ->
-                        known == null ? planNew(alias, checked, isForced) : planChange(known, checked, isForced));
+                        known == null ? planNew(alias, checked, overrides) : planChange(known, checked, overrides));
     }
 
-    private Decision<Plan> planChange(RegisteredCluster known, @Nullable ClusterSettings declared, boolean isForced) {
-        return patch(known, declared, isForced)
+    private Decision<Plan> planChange(
+            RegisteredCluster known, @Nullable ClusterSettings declared, Overrides overrides) {
+        return patch(known, declared, overrides)
                 .map(patch -> new Plan(known.master().address(), () -> setup.apply(known, patch)));
     }
 
@@ -86,13 +93,13 @@ public record Declarations(
      * Registration changes nothing if another caller has published a master since the probes; the settings then apply
      * to that cluster.
      */
-    private Decision<Plan> planNew(String alias, ClusterSettings declared, boolean isForced) {
+    private Decision<Plan> planNew(String alias, ClusterSettings declared, Overrides overrides) {
         return probeAll(alias, declared).flatMap(probes -> findMaster(alias, declared, probes)
                 .map(master -> new Plan(
                         master,
                         () -> setup.register(
                                 new ClusterSetup.NewCluster(alias, master, false, declared),
-                                cluster -> patch(cluster, declared, isForced),
+                                cluster -> patch(cluster, declared, overrides),
                                 next -> probes.values()))));
     }
 
@@ -128,7 +135,7 @@ public record Declarations(
 
     /** Refuses a change that an unattended run must not make. */
     private static Decision<SettingsPatch> patch(
-            RegisteredCluster cluster, @Nullable ClusterSettings declared, boolean isForced) {
+            RegisteredCluster cluster, @Nullable ClusterSettings declared, Overrides overrides) {
         ClusterSettings current = cluster.settings().orElse(null);
         HostPort master = cluster.master().address();
         String configure = "heliograph cluster configure " + cluster.alias();
@@ -149,7 +156,7 @@ public record Declarations(
                 && (current == null || current.servers().contains(master))) {
             return Decision.conflict("the servers omit the master, " + master + "; list it, or switch over first");
         }
-        return Decision.of(Declaration.patch(current, declared, isForced));
+        return Decision.of(Declaration.patch(current, declared, overrides));
     }
 
     private static String name(Monitoring.Kind kind) {

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * has the effect of applying it once.
  *
  * @param monitor false stops monitoring
+ * @param acceptUnboundedLoss whether a maximum data loss may be set without a fence hook; not stored
  * @param force whether to override the ignorable blockers of automatic failover
  */
 @RequestSchema("configureCluster")
@@ -27,6 +28,7 @@ public record SettingsPatch(
         @Nullable List<HostPort> removeServers,
         @JsonUnwrapped ClusterOptions options,
         @Nullable Boolean monitor,
+        boolean acceptUnboundedLoss,
         boolean force) {
 
     /** @throws IllegalArgumentException if it stops monitoring, and has other settings */
@@ -43,11 +45,11 @@ public record SettingsPatch(
             @Nullable String kind,
             @Nullable Map<HostPort, @Nullable String> dataCentres,
             boolean force) {
-        return new SettingsPatch(servers, null, ClusterOptions.ofServers(kind, dataCentres), true, force);
+        return new SettingsPatch(servers, null, ClusterOptions.ofServers(kind, dataCentres), true, false, force);
     }
 
     static SettingsPatch stopMonitoring() {
-        return new SettingsPatch(null, null, ClusterOptions.NONE, false, false);
+        return new SettingsPatch(null, null, ClusterOptions.NONE, false, false, false);
     }
 
     boolean stopsMonitoring() {

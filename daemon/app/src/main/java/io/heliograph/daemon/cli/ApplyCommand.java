@@ -14,8 +14,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -79,6 +81,8 @@ final class ApplyCommand extends ClientCommand {
     /** The items of {@link #DECLARATIONS}, by alias. */
     private final Map<String, JsonNode> known = new TreeMap<>();
 
+    private final Set<String> acceptingUnboundedLoss = new HashSet<>();
+
     /** {@link System#nanoTime} when the node last accepted or refused a request. */
     private volatile long lastAvailable;
 
@@ -87,6 +91,7 @@ final class ApplyCommand extends ClientCommand {
         // enabling automatic failover restarts replicas
         ApiClient api = api(timeoutOr(ClusterConfigureCommand.TIMEOUT)).reusingConnections();
         ClustersFile wanted = ClustersFile.read(file, !prune);
+        acceptingUnboundedLoss.addAll(wanted.acceptingUnboundedLoss);
         JsonNode state = api.get(DECLARATIONS);
         lastAvailable = System.nanoTime();
         state.path("clusters")
@@ -216,8 +221,7 @@ final class ApplyCommand extends ClientCommand {
             put(api, alias, declaration.deepCopy().without(automation), report);
             report.put("error", "is now monitored, but ");
             // unlike a second declaration, a patch cannot register a cluster that has been removed meanwhile
-            String patch =
-                    StreamingJson.text(declaration.deepCopy().retain(automation).put("force", force));
+            String patch = withOverrides(alias, declaration.deepCopy().retain(automation));
             addChangesAndWarnings(send(api, "PATCH", ClusterCommand.path(alias), patch), report);
             report.remove("error");
         } else {
@@ -226,11 +230,17 @@ final class ApplyCommand extends ClientCommand {
     }
 
     private void put(ApiClient api, String alias, ObjectNode declaration, ObjectNode report) {
-        String body =
-                StreamingJson.text(declaration.deepCopy().put("dryRun", dryRun).put("force", force));
+        String body = withOverrides(alias, declaration.deepCopy().put("dryRun", dryRun));
         JsonNode response = send(api, "PUT", ClusterCommand.path(alias) + "/declaration", body);
         report.put("master", response.path("master").textValue());
         addChangesAndWarnings(response, report);
+    }
+
+    private String withOverrides(String alias, ObjectNode body) {
+        if (acceptingUnboundedLoss.contains(alias)) {
+            body.put("acceptUnboundedLoss", true);
+        }
+        return StreamingJson.text(body.put("force", force));
     }
 
     private static void addChangesAndWarnings(JsonNode response, ObjectNode report) {

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
         footer = {
             "heliograph cluster configure orders --auto-failover",
             "heliograph cluster configure orders --server db4:3306@dc2 --no-promote db4:3306",
-            "heliograph cluster configure orders --no-promote none --max-data-loss 5s"
+            "heliograph cluster configure orders --max-data-loss 5s --accept-unbounded-loss"
         })
 final class ClusterConfigureCommand extends WriteCommand {
 
@@ -96,9 +96,17 @@ final class ClusterConfigureCommand extends WriteCommand {
             description = "Allow automatic failover with asynchronous replication. A replica is promoted only if"
                     + " it was at most this far behind when the master was last seen (3s to 50s). A master"
                     + " that is only cut off keeps accepting writes until it is fenced, and those writes are"
-                    + " lost, too. The default, none, requires semi-sync replication, so that nothing is lost.")
+                    + " lost, too. So this needs hooks.fence, or --accept-unbounded-loss. The default, none, requires"
+                    + " semi-sync replication, so that nothing is lost.")
     @Nullable
     String maxDataLoss;
+
+    @Option(
+            names = "--accept-unbounded-loss",
+            description = "Allow automatic failover with --max-data-loss although there is no fence hook. Nothing then"
+                    + " limits the writes that a master loses while it is cut off. This is not stored, so repeat it"
+                    + " when you change the maximum data loss, or turn automatic failover on again.")
+    boolean acceptUnboundedLoss;
 
     @Option(
             names = "--failover-delay",
@@ -199,6 +207,10 @@ final class ClusterConfigureCommand extends WriteCommand {
             throw CliException.usage("no setting given; see heliograph cluster configure --help");
         }
         return write(
-                "PATCH", ClusterCommand.path(alias), body.flag("force", force).text());
+                "PATCH",
+                ClusterCommand.path(alias),
+                body.flag("acceptUnboundedLoss", acceptUnboundedLoss)
+                        .flag("force", force)
+                        .text());
     }
 }

@@ -15,7 +15,8 @@ import picocli.CommandLine.Parameters;
         name = "show",
         description = {
             "Show one cluster in detail.",
-            "The output has the master, the settings and the replication tree. It also says what"
+            "The output begins with whether the last change of master has lost writes. It has the master, the"
+                    + " settings and the replication tree. It also says what"
                     + " would happen if the master died now, and lists the steps of the last switchover or"
                     + " failover."
         },
@@ -35,6 +36,7 @@ final class ClusterShowCommand extends ClientCommand {
         if (printedAsJson(cluster)) {
             return ExitCodes.DONE;
         }
+        ClusterText.loss(cluster).ifPresent(text -> printLine("last change of master: " + text));
         JsonNode problems = cluster.path("problems");
         boolean isListed = !problems.isEmpty() && !cluster.hasNonNull("proposal");
         printLine(

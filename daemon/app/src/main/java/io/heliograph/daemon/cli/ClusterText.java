@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Formats the settings, readiness and timeline in the API's {@code Cluster} and {@code Topology} objects. */
@@ -104,6 +105,9 @@ final class ClusterText {
                         : "blocked"));
         readiness.path("warnings").forEach(warning -> lines.add("  - warning: " + warning.asText()));
         blockers(readiness).forEach(blocker -> lines.add("  - " + blocker));
+        if (readiness.hasNonNull("note")) {
+            lines.add("  - note: " + readiness.path("note").asText());
+        }
         return lines;
     }
 
@@ -162,7 +166,12 @@ final class ClusterText {
                 : "nothing was erased";
     }
 
-    /** How long writes stopped, and what was lost; a line each, if known. */
+    /** The sentence that says whether a change of master has lost writes; empty without a change. */
+    static Optional<String> loss(JsonNode parent) {
+        return Optional.ofNullable(parent.at("/loss/text").textValue());
+    }
+
+    /** How long writes stopped, and what the new master lacks; a line each, if known. */
     static List<String> cost(JsonNode operation) {
         List<String> lines = new ArrayList<>();
         if (operation.hasNonNull("outageMillis")) {
@@ -172,6 +181,9 @@ final class ClusterText {
         }
         if (operation.hasNonNull("dataLoss")) {
             lines.add("data loss: " + operation.path("dataLoss").asText());
+        }
+        if (operation.hasNonNull("unconfirmedCommits")) {
+            lines.add(operation.path("unconfirmedCommits").asText());
         }
         return lines;
     }

@@ -55,6 +55,9 @@ final class ClustersFile {
     /** Servers that may belong to several clusters. */
     final Set<String> shared = new HashSet<>();
 
+    /** The aliases that have {@code accept-unbounded-loss: true}, which is no part of a declaration. */
+    final Set<String> acceptingUnboundedLoss = new HashSet<>();
+
     /** Alias by server, in lower case, because host names ignore it. */
     private final Map<String, String> owners = new HashMap<>();
 
@@ -131,6 +134,9 @@ final class ClustersFile {
                             ApiClient.object().put(field, text.equals("true")),
                             message -> block.problem(key(field), message)));
         }
+        block.choice(key("acceptUnboundedLoss"), List.of("true", "false"))
+                .filter("true"::equals)
+                .ifPresent(text -> acceptingUnboundedLoss.add(alias));
         // after publishReplicas, which it needs
         block.text(key("maxReplicaLag"))
                 .filter(text -> hasServers)

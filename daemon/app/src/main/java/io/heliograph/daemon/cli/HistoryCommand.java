@@ -3,6 +3,7 @@ package io.heliograph.daemon.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.Table;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -39,8 +40,10 @@ final class HistoryCommand extends ClientCommand {
             api().get(ClusterCommand.path(alias)); // fails for a mistyped alias
         }
         return print(found, () -> {
-            Table table = new Table(List.of("TIME", "CLUSTER", "KIND", "OLD MASTER", "NEW MASTER", "BY", "REASON"));
+            Table table = new Table(
+                    List.of("LOST WRITES", "TIME", "CLUSTER", "KIND", "OLD MASTER", "NEW MASTER", "BY", "REASON"));
             found.forEach(change -> table.row(
+                    lostWrites(change.path("loss")),
                     change.path("time").asText(),
                     change.path("cluster").asText(),
                     change.path("kind").asText(),
@@ -51,14 +54,35 @@ final class HistoryCommand extends ClientCommand {
             List<String> lines = table.lines(console().usesColours());
             for (int row = 0; row < lines.size(); row++) {
                 out().println(lines.get(row));
-                if (timeline) {
-                    // the first line is the heading
-                    ClusterText.timeline(found.path(row - 1)).forEach(this::printLine);
-                    ClusterText.cost(found.path(row - 1)).forEach(line -> printLine("  " + line));
-                } else if (found.path(row - 1).at("/measuredLoss/count").asLong() > 0) {
-                    printLine("  " + found.path(row - 1).path("dataLoss").asText());
-                }
+                // the first line is the heading
+                details(found.path(row - 1)).forEach(this::printLine);
             }
         });
+    }
+
+    private static String lostWrites(JsonNode loss) {
+        return loss.hasNonNull("atLeast")
+                ? "at least " + loss.path("atLeast").asLong()
+                : loss.path("outcome").asText();
+    }
+
+    /** The lines below the row of a change. */
+    private List<String> details(JsonNode change) {
+        List<String> lines = new ArrayList<>();
+        // the column KIND already shows that another tool has changed the master
+        boolean needsCause = change.path("loss").hasNonNull("cause")
+                && !change.at("/loss/cause").asText().equals("other-tool");
+        if (timeline || needsCause) {
+            ClusterText.loss(change).ifPresent(text -> lines.add("  " + text));
+        }
+        if (timeline) {
+            lines.addAll(ClusterText.timeline(change));
+            ClusterText.cost(change).forEach(line -> lines.add("  " + line));
+        } else if (change.at("/measuredLoss/count").asLong() > 0) {
+            lines.add("  "
+                    + change.path(change.hasNonNull("dataLoss") ? "dataLoss" : "unconfirmedCommits")
+                            .asText());
+        }
+        return lines;
     }
 }

@@ -135,6 +135,7 @@ abstract class ReparentCommand extends WriteCommand {
     }
 
     final void print(JsonNode response, boolean isDryRun) {
+        ClusterText.loss(response).ifPresent(this::printLine);
         if (response.path("blockers").isEmpty()) {
             printLine(operation() + " of " + alias + (isDryRun ? " is possible: " : " completed: ")
                     + response.path("from").asText() + " -> "
@@ -143,7 +144,16 @@ abstract class ReparentCommand extends WriteCommand {
             blocked(response).lines().forEach(this::printLine);
         }
         long lost = response.path("lostTransactions").asLong();
-        if (lost > 0 && !response.hasNonNull("dataLoss")) {
+        if (isLossless(response)) {
+            if (isDryRun) {
+                printLine("no acknowledged write would be lost");
+            }
+            if (lost > 0) {
+                printLine(response.path("to").asText() + " lacks at least " + lost
+                        + (lost == 1 ? " unconfirmed commit" : " unconfirmed commits")
+                        + ", which no application saw succeed");
+            }
+        } else if (lost > 0 && !response.hasNonNull("dataLoss")) {
             printLine("at least " + lost + (lost == 1 ? " transaction" : " transactions")
                     + " of the master or another replica that the candidate lacks "
                     + (isDryRun ? "would be" : lost == 1 ? "is" : "are") + " lost");
@@ -160,6 +170,13 @@ abstract class ReparentCommand extends WriteCommand {
             ClusterText.readiness(response).forEach(this::printLine);
         }
         printWarnings(response);
+    }
+
+    /** For the response of a finished operation, or of a dry run. */
+    private static boolean isLossless(JsonNode response) {
+        return response.at("/loss/outcome")
+                .asText(response.path("expectedLoss").asText())
+                .equals("none");
     }
 
     /** {@code heliograph switchover}. */
@@ -248,8 +265,11 @@ abstract class ReparentCommand extends WriteCommand {
             print(plan, true);
             candidate = plan.path("to").asText();
             confirmedLoss = plan.path("lostTransactions").asLong();
-            return "Writes that " + plan.path("from").asText() + " still accepts will be lost. Promote " + candidate
-                    + "?";
+            String master = plan.path("from").asText();
+            return (isLossless(plan)
+                            ? "Make sure that " + master + " is down, or cut off from all applications."
+                            : "Writes that " + master + " still accepts will be lost.")
+                    + " Promote " + candidate + "?";
         }
 
         @Override

@@ -9,6 +9,7 @@ import io.heliograph.command.Remedy;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition;
 import io.heliograph.daemon.condition.Condition.Severity;
+import io.heliograph.daemon.ha.explain.LossSummary;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.health.Problem;
 import io.heliograph.daemon.health.Subject;
@@ -20,6 +21,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A master change, what a failover has left on its old master, or a condition.
@@ -63,12 +65,11 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
                 Priority.MASTER_CHANGE,
                 subject,
                 idOf(change),
-                json("master-changed", subject)
+                withLoss(
+                                "master-changed",
+                                change,
+                                "The master changed from " + change.from() + " to " + change.to() + " (" + cause + ")")
                         .put("kind", kind)
-                        .put(
-                                "text",
-                                subject + ": master changed from " + change.from() + " to " + change.to() + " (" + cause
-                                        + ")")
                         .put("from", change.from().toString())
                         .put("to", change.to().toString())
                         .put("by", change.by())
@@ -77,15 +78,14 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
                         .put("time", Instant.ofEpochMilli(change.decidedAt()).toString()));
     }
 
-    /** For a failover whose old master has returned with extra transactions. It is queued like a master change. */
+    /** For a failover whose old master has returned, and has been measured. It is queued like a master change. */
     static Event ofLoss(MasterChange failover, MeasuredLoss loss) {
         Subject subject = Subject.cluster(failover.alias());
         return new Event(
                 Priority.MASTER_CHANGE,
                 subject,
                 failover.lossRevision() + " loss of " + idOf(failover),
-                json("loss-measured", subject)
-                        .put("text", subject + ": " + TimelineText.measuredLoss(failover.from(), loss))
+                withLoss("loss-measured", failover, TimelineText.measurement(failover, loss))
                         .put("server", failover.from().toString())
                         .put("gtids", loss.gtids())
                         .put("count", loss.count())
@@ -171,6 +171,23 @@ record Event(Priority priority, Subject subject, String id, ObjectNode json) {
                         .distinct()
                         .collect(Collectors.joining()) + " Next step: " + remedy.step()
                 + (remedy.command().isEmpty() ? "" : " Run: " + remedy.command());
+    }
+
+    /** An event whose text begins with the loss outcome of a change, and continues with {@code details}. */
+    private static ObjectNode withLoss(String type, MasterChange change, String details) {
+        Subject subject = Subject.cluster(change.alias());
+        LossSummary loss = LossSummary.of(change);
+        ObjectNode json = json(type, subject);
+        json.putObject("loss")
+                .put("outcome", kebabCase(loss.outcome()))
+                .put("atLeast", loss.atLeast())
+                .put("cause", kebabCase(loss.cause()))
+                .put("text", SafeText.line(loss.text()));
+        return json.put("text", subject + ": " + loss.text() + " " + details);
+    }
+
+    private static @Nullable String kebabCase(@Nullable Enum<?> value) {
+        return value == null ? null : value.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
     private static ObjectNode json(String type, Subject subject) {

@@ -235,7 +235,7 @@ public final class Notifier implements AutoCloseable {
             }
             MeasuredLoss loss = change.loss();
             if (loss != null
-                    && loss.count() > 0
+                    && (loss.count() > 0 || !change.outcome().equals(change.outcomeAtPromotion()))
                     && change.lossRevision() > notified
                     && !Outbox.hasLasted(Instant.ofEpochMilli(loss.measuredAt()), MAX_EVENT_AGE, now)) {
                 Event event = Event.ofLoss(change, loss).withLink(leaderUrl());

@@ -2,7 +2,7 @@
 
 import { clusterPath, Problem, send } from "./api.js";
 import { html, nothing, render } from "./lit-html.js";
-import { blockers, button, healthProblem, mark, outcome, plural, timeline, until } from "./parts.js";
+import { blockers, button, healthProblem, lossOutcome, mark, outcome, plural, timeline, until } from "./parts.js";
 
 const PROGRESS_MS = 300;
 const TYPING_MS = 300;
@@ -98,7 +98,7 @@ function open({ title, label, form, isReady = () => true, run, onConflict }) {
 
 function failure({ status, message, body }) {
   return html`<p>${mark("critical")} ${message}${status ? "" : "; the change may or may not have been made"}</p>
-    ${body.blockers?.length > 1 ? blockers(body.blockers) : nothing} ${body.timeline ? html`${outcome(body)}${timeline(body.timeline)}` : nothing}`;
+    ${body.blockers?.length > 1 ? blockers(body.blockers) : nothing} ${body.timeline ? html`${lossOutcome(body.loss)}${outcome(body)}${timeline(body.timeline)}` : nothing}`;
 }
 
 const done = (text) => html`<p>${mark("ok")} ${text}</p>`;
@@ -112,12 +112,13 @@ const dryRunFailure = (problem, repeat) => html`<p>${mark("critical")} The dry r
   ${[400, 403, 409].includes(problem.status) ? nothing : html`<p><button type="button" class="small" @click=${repeat}>Repeat the dry run</button></p>`}`;
 
 // Opens a dialog for a request whose dry run responds with a list of effects.
+//   intro: what the dialog shows first
 //   hasDuration: whether the request has the field "for"
 //   subject: fields of both the dry run and the request
 //   body(reason, plan): its other fields; plan is the response of the dry run
 //   isUseful(plan): whether there is anything to confirm
 //   describe(response): the outcome to show
-function openWithDryRun({ title, label, method, path, hasDuration = false, subject = {}, body = () => ({}), isUseful = () => true, describe }) {
+function openWithDryRun({ title, label, method, path, intro = nothing, hasDuration = false, subject = {}, body = () => ({}), isUseful = () => true, describe }) {
   let duration = hasDuration ? "1h" : undefined;
   let attempt = null; // the newest dry run: its plan or problem, once it has ended
 
@@ -158,7 +159,7 @@ function openWithDryRun({ title, label, method, path, hasDuration = false, subje
   const dialog = open({
     title,
     label,
-    form: () => html`${hasDuration ? html`<label>Duration, such as 90m or 2h <input name="for" value="1h" required autocomplete="off" @input=${onDuration} /></label>` : nothing}
+    form: () => html`${intro} ${hasDuration ? html`<label>Duration, such as 90m or 2h <input name="for" value="1h" required autocomplete="off" @input=${onDuration} /></label>` : nothing}
       <div id="plan" class="stack" role="status">${planned()}</div>`,
     isReady: () => Boolean(attempt?.plan) && isUseful(attempt.plan),
     run,
@@ -176,6 +177,13 @@ function readinessAfter({ cluster }) {
   return readiness.ready
     ? html`<p>Automatic failover is ready.</p>${readiness.warnings.map((warning) => html`<p>${mark("warning")} ${warning}</p>`)}`
     : html`<p>${mark("warning")} Automatic failover is blocked by:</p>${blockers(readiness.blockers)}`;
+}
+
+function expectedLoss({ expectedLoss, lostTransactions: count, to }) {
+  if (expectedLoss === "none") {
+    return html`<p>${mark("ok")} No acknowledged write would be lost. ${count > 0 ? `${to} lacks at least ${plural(count, "unconfirmed commit")}, which no application saw succeed.` : nothing}</p>`;
+  }
+  return count > 0 ? html`<p>${mark("critical")} Data loss: at least ${plural(count, "transaction")}.</p>` : nothing;
 }
 
 // kind: "switchover" or "failover". The dialog repeats the dry run whenever the operator changes an option.
@@ -239,7 +247,7 @@ export function reparent({ alias, master, monitoring }, kind, candidate) {
     const overridden = ignored.size ? unforced : [];
     return html`<p>${mark(overridden.length ? "warning" : "ok")} The dry run passed: <code>${plan.to}</code> would be promoted in place of <code>${plan.from}</code>.</p>
       ${overridden.length ? html`<p>You override:</p>${blockers(overridden.map(({ name, message }) => ({ name, message })))}` : nothing}
-      ${plan.lostTransactions > 0 ? html`<p>${mark("critical")} Data loss: at least ${plural(plan.lostTransactions, "transaction")}.</p>` : nothing}
+      ${expectedLoss(plan)}
       ${(plan.warnings ?? []).map((warning) => html`<p>${mark("warning")} ${warning}</p>`)}
       <p>${isFailover ? "Make sure that the old master is down or fenced: applications that still reach it would cause a split brain." : "Writes would pause briefly, and the other servers would be repointed."}</p>`;
   }
@@ -304,7 +312,7 @@ export function reparent({ alias, master, monitoring }, kind, candidate) {
     onConflict: dryRun,
     run: async ({ reason }) => {
       const result = await start(reason);
-      return result && html`${done(html`<code>${result.to}</code> is the master of ${alias}.`)} ${outcome(result)}
+      return result && html`${lossOutcome(result.loss)} ${done(html`<code>${result.to}</code> is the master of ${alias}.`)} ${outcome(result)}
       ${(result.warnings ?? []).map((warning) => html`<p>${mark("warning")} ${warning}</p>`)} ${timeline(result.timeline)}`;
     },
   });
@@ -391,9 +399,14 @@ export function abortRebuild(alias, server) {
   });
 }
 
-export function acknowledge(alias) {
+export const acknowledge = (alias) => withCluster(alias, openAcknowledge);
+
+function openAcknowledge({ alias, loss, conditions = [] }) {
+  // this also ends lost-writes, which can stem from an earlier change than the last
+  const lostWrites = conditions.filter((each) => each.name === "lost-writes").map((each) => html`<p>${mark(each.severity)} <code>${each.name}</code>: ${each.message}</p>`);
   openWithDryRun({
     title: "Acknowledge " + alias,
+    intro: html`${lossOutcome(loss, "Last change of master:")} ${lostWrites}`,
     label: "Acknowledge",
     method: "POST",
     path: clusterPath(alias) + "/acknowledge",

@@ -2,7 +2,7 @@
 
 import * as actions from "./actions.js";
 import { html, nothing, render, svg } from "./lit-html.js";
-import { blockers, button, change, deniedNote, duration, healthProblem, mark, namedMaster, outcome, table, time, timeline, until, verdict } from "./parts.js";
+import { blockers, button, change, deniedNote, duration, healthProblem, lossOutcome, mark, namedMaster, outcome, table, time, timeline, until, verdict } from "./parts.js";
 
 export const RECENT_CHANGES = 3;
 
@@ -124,6 +124,7 @@ function readiness(overview, row, { alias, monitoring, readiness, failover, cond
             </p>
             ${readiness.warnings.map((warning) => html`<p>${mark(null)} ${warning}</p>`)}`
         : html`${readiness.automatic ? nothing : html`<p>If it were on, it would be blocked by:</p>`}${blockers(readiness.blockers.map(withoutRepetition))}`}
+    ${readiness?.note ? html`<p class="soft">Note: ${readiness.note}.</p>` : nothing}
   </section>`;
 }
 
@@ -141,7 +142,7 @@ function operation({ alias, lastOperation: last }, denied) {
     </div>
     <p class="soft">${last.timeline.length ? html`${time(last.timeline[0].time)} · ` : nothing}${last.reason}</p>
     ${last.phase === "repointing" ? html`<p><code>${last.to}</code> has been promoted, and the other servers are being repointed.</p>` : nothing}
-    ${outcome(last)} ${timeline(last.timeline)}
+    ${lossOutcome(last.loss)} ${outcome(last)} ${timeline(last.timeline)}
   </section>`;
 }
 
@@ -198,12 +199,14 @@ export function clusterView({ overview, cluster, topology: servers, history }) {
   const topology = servers && { ...servers, alias: row.alias };
   const canReparent = topology?.monitoring.kind === "mysql";
   const { health } = topology ?? row;
+  const { loss } = topology ?? cluster;
   const isAutomated = canReparent && ["autoFailover", "autoRebuild", "pausedUntil", "cooldownUntil"].some((setting) => topology.monitoring[setting]);
   const rebuilds = (areRunning) => topology.rebuilds.filter((each) => each.running === areRunning).map((each) => rebuild(row.alias, each, row.denied));
   return html`<div class="bar">
       <h1>${row.alias} <span class="soft">master <code>${row.master}</code></span> ${health.severity ? verdict(health) : nothing}</h1>
       ${canReparent ? html`<div class="bar">${button("Switchover…", row.denied, () => actions.reparent(topology, "switchover"))} ${button("Failover…", row.denied, () => actions.reparent(topology, "failover"))}</div>` : nothing}
     </div>
+    ${loss ? html`<section id="loss">${lossOutcome(loss, "Last change of master:")}</section>` : nothing}
     ${deniedNote(row.denied)} ${namedMasters(row)} ${conditions(topology ?? cluster, overview)}
     ${topology
       ? html`${operation(topology, row.denied)} ${rebuilds(true)} ${isAutomated ? readiness(overview, row, topology) : nothing}

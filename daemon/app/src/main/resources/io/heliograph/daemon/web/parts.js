@@ -133,10 +133,23 @@ export function timeline(steps) {
   </ol>`;
 }
 
-// The summary of a switchover or failover.
-export function outcome({ outageMillis, outageIsLowerBound, dataLoss }) {
+// The schema Loss. A change that another tool has made is no reason for an alarm.
+export function lossOutcome(loss, label = "") {
+  if (!loss) {
+    return nothing;
+  }
+  const severity = loss.cause === "other-tool" ? null : { none: "ok", lost: "critical", unknown: "warning" }[loss.outcome];
+  const isAlarm = severity && severity !== "ok";
+  return html`<div class="loss ${isAlarm ? "banner " + severity : ""}" data-loss=${loss.outcome}>
+    <p class=${severity ? nothing : "soft"}>${severity ? mark(severity) : nothing} ${label} ${isAlarm ? html`<strong>${loss.text}</strong>` : loss.text}</p>
+  </div>`;
+}
+
+// The details of a switchover or failover. They follow its lossOutcome.
+export function outcome({ outageMillis, outageIsLowerBound, dataLoss, unconfirmedCommits }) {
   return html`${Number.isInteger(outageMillis) ? html`<p class="outage">Writes stopped for ${outageIsLowerBound ? "at least " : ""}<strong>${preciseDuration(outageMillis)}</strong>.</p>` : nothing}
-  ${dataLoss ? html`<p>${mark("warning")} Data loss: ${dataLoss}</p>` : nothing}`;
+  ${dataLoss ? html`<p>${mark("warning")} Data loss: ${dataLoss}</p>` : nothing}
+  ${unconfirmedCommits ? html`<p>${unconfirmedCommits}</p>` : nothing}`;
 }
 
 // One step for each data centre: when its last store had the new master.
@@ -160,7 +173,7 @@ export function change(item, index) {
   return html`<li class="card change">
     <p><strong class="kind">${item.kind}</strong> ${clusterLink(item.cluster)}: <code>${item.from}</code> → <code>${item.to}</code></p>
     <p class="soft">${time(item.time)}${item.by ? " · by " + item.by : ""}${item.reason && item.reason !== item.kind ? " · " + item.reason : ""}</p>
-    ${outcome(item)}
+    ${lossOutcome(item.loss)} ${outcome(item)}
     <details ?open=${index === 0}><summary>Timeline</summary>${timeline([...steps, ...deliverySteps(item)])}</details>
   </li>`;
 }

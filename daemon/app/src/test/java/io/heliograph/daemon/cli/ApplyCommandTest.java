@@ -1,6 +1,7 @@
 package io.heliograph.daemon.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
@@ -9,7 +10,10 @@ import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.auth.Authenticator;
 import io.heliograph.daemon.auth.Tokens;
+import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.db.client.FakeDatabase;
+import io.heliograph.daemon.ha.explain.ReadinessText;
+import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
@@ -423,9 +427,10 @@ class ApplyCommandTest {
                             ? this::removeOrders
                             : () -> node.log.respondWith(
                                     new CommitOutcome.Rejected(CommitOutcome.Reason.UNAVAILABLE, "no leader")));
-            String declaration = "{'servers':['%s','%s'],'autoFailover':true,'maxDataLoss':'5s'}"
-                    .formatted(one.address(), two.address())
-                    .replace('\'', '"');
+            String declaration =
+                    "{'servers':['%s','%s'],'autoFailover':true,'maxDataLoss':'5s','acceptUnboundedLoss':true}"
+                            .formatted(one.address(), two.address())
+                            .replace('\'', '"');
 
             Reply reply = node.client.call("PUT", "/v1/clusters/orders/declaration", declaration);
 
@@ -446,9 +451,77 @@ class ApplyCommandTest {
             afterRegistration(this::removeOrders);
 
             expectFailed(
-                    apply("orders: {" + servers(one, two) + ", auto-failover: true, max-data-loss: 5s}"), "orders");
+                    apply("orders: {" + servers(one, two)
+                            + ", auto-failover: true, max-data-loss: 5s, accept-unbounded-loss: true}"),
+                    "orders");
 
             assertThat(clusters().all()).isEmpty();
+        }
+    }
+
+    @Test
+    void when_a_maximum_data_loss_has_no_fence_hook_then_only_a_new_bound_must_be_accepted() throws IOException {
+        use(TestNode.monitoring());
+        try (FakeDatabase one = new FakeDatabase(1, true);
+                FakeDatabase two = new FakeDatabase(2, true)) {
+            two.follow(one);
+            one.write();
+            String file = "orders: {" + servers(one, two) + ", auto-failover: true, max-data-loss: %s}";
+            String[] refusal = {"no bound", "hooks.fence", "--accept-unbounded-loss", "accept-unbounded-loss: true"};
+            expectFailed(apply(file.formatted("5s"), "--dry-run"), refusal);
+            expectFailed(apply(file.formatted("5s, accept-unbounded-loss: false"), "--force"), refusal);
+            assertThat(clusters().all()).noneMatch(cluster -> cluster.policy().isAutomatic());
+
+            String accepted = file.formatted("5s, accept-unbounded-loss: true");
+            assertThat(apply(accepted).exitCode()).isZero();
+            assertThat(apply(accepted).out()).contains(ONE_UNCHANGED);
+            assertThat(apply(file.formatted("5s")).out()).contains(ONE_UNCHANGED);
+            assertThat(apply(file.formatted("5s, cooldown: 1m")).exitCode()).isZero();
+            done("cluster configure orders --auto-failover --max-data-loss 5s --cooldown 2m");
+
+            expectFailed(apply(file.formatted("9s"), "--dry-run"), refusal);
+            run("cluster configure orders --max-data-loss 9s --force").expectFailure(ExitCodes.REFUSED, refusal[0]);
+            assertThat(orders().policy().maxDataLossMillis()).isEqualTo(5_000);
+            assertThat(apply(file.formatted("8s, accept-unbounded-loss: true")).exitCode())
+                    .isZero();
+            done("cluster configure orders --max-data-loss 9s --accept-unbounded-loss");
+
+            done("cluster configure orders --no-auto-failover --max-data-loss 7s");
+            run("cluster configure orders --auto-failover").expectFailure(ExitCodes.REFUSED, refusal[0]);
+        }
+    }
+
+    @Test
+    void when_the_node_has_a_fence_hook_then_a_maximum_data_loss_needs_no_acceptance() throws IOException {
+        use(TestNode.monitoring(Map.of(Hook.FENCE, Path.of("/bin/true"))));
+        try (FakeDatabase one = new FakeDatabase(1, true);
+                FakeDatabase two = new FakeDatabase(2, true)) {
+            two.follow(one);
+            one.write();
+
+            Run run = apply("orders: {" + servers(one, two) + ", auto-failover: true, max-data-loss: 5s}");
+
+            assertThat(run.exitCode()).as(run.err()).isZero();
+            assertThat(orders().policy().isAsynchronous()).isTrue();
+        }
+    }
+
+    @Test
+    void when_automatic_failover_is_lossless_then_only_its_readiness_notes_the_held_logins() throws IOException {
+        use(TestNode.monitoring());
+        try (FakeDatabase one = new FakeDatabase(1, true);
+                FakeDatabase two = new FakeDatabase(2, true)) {
+            two.follow(one);
+            one.write();
+            apply("orders: {" + servers(one, two) + "}");
+            await().untilAsserted(() -> assertThat(done("cluster show orders").out())
+                    .contains("failover readiness")
+                    .doesNotContain(ReadinessText.LOGINS_HELD));
+
+            node.setPolicy(FailoverPolicy.lossless(new FailoverPolicy.AckWait(1, 1), List.of()));
+
+            await().untilAsserted(() ->
+                    assertThat(done("cluster show orders").out()).contains("  - note: " + ReadinessText.LOGINS_HELD));
         }
     }
 
@@ -475,7 +548,8 @@ class ApplyCommandTest {
             two.follow(one);
             one.write();
             two.variables.put("log_bin", "OFF");
-            String file = "orders: {" + servers(one, two) + ", auto-failover: true, max-data-loss: 5s}";
+            String file = "orders: {" + servers(one, two)
+                    + ", auto-failover: true, max-data-loss: 5s, accept-unbounded-loss: true}";
             expectFailed(apply(file), "orders: is now monitored, but automatic failover of orders would not work");
             assertThat(orders().monitoring()).isPresent();
 
@@ -611,7 +685,7 @@ class ApplyCommandTest {
         assertThat(apply("orders: {servers: [db1:3306, db2:3306], auto-failover: true}", "--dry-run")
                         .out())
                 .contains("each commit: from db1:3306 to db2:3306");
-        assertThat(apply("orders: {" + settings + ", max-data-loss: 5s}", "--dry-run")
+        assertThat(apply("orders: {" + settings + ", max-data-loss: 5s, accept-unbounded-loss: true}", "--dry-run")
                         .out())
                 .contains("would be changed")
                 .doesNotContain("semi-sync");

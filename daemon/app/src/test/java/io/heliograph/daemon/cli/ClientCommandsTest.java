@@ -237,12 +237,13 @@ class ClientCommandsTest {
     void when_history_is_listed_then_it_can_be_filtered_by_cluster() {
         server.respond(
                 200,
-                "[{\"cluster\":\"a\",\"kind\":\"published\",\"from\":\"db1:1\",\"to\":\"db2:1\",\"by\":\"hook, token\",\"reason\":\"dead\",\"time\":\"T1\"},"
+                "[{\"cluster\":\"a\",\"kind\":\"published\",\"from\":\"db1:1\",\"to\":\"db2:1\",\"by\":\"hook, token\",\"reason\":\"dead\",\"time\":\"T1\","
+                        + "\"loss\":{\"outcome\":\"unknown\",\"cause\":\"other-tool\",\"text\":\"Unknown.\"}},"
                         + "{\"cluster\":\"b\",\"from\":\"db3:1\",\"to\":\"db4:1\",\"by\":\"\",\"reason\":\"\",\"time\":\"T0\"}]");
         Run.at(server, "history", "a")
                 .expectDone(
-                        "TIME  CLUSTER  KIND       OLD MASTER  NEW MASTER  BY           REASON",
-                        "T1    a        published  db1:1       db2:1       hook, token  dead");
+                        "LOST WRITES  TIME  CLUSTER  KIND       OLD MASTER  NEW MASTER  BY           REASON",
+                        "unknown      T1    a        published  db1:1       db2:1       hook, token  dead");
         assertThat(Run.at(server, "history", "--limit", "1").out())
                 .contains("db2:1")
                 .doesNotContain("db4:1");

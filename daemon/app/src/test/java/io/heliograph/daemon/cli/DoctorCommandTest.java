@@ -244,7 +244,7 @@ class DoctorCommandTest {
     void when_automatic_failover_is_on_then_a_lost_variable_is_not_left_to_a_command_that_would_change_nothing() {
         all().forEach(each -> each.variables.replaceAll((name, value) -> name.endsWith("_enabled") ? "OFF" : value));
         add();
-        assertThat(run("cluster configure orders --auto-failover --max-data-loss 5s")
+        assertThat(run("cluster configure orders --auto-failover --max-data-loss 5s --accept-unbounded-loss")
                         .exitCode())
                 .isZero();
         // otherwise, the leader can repair the variable before the doctor reads it

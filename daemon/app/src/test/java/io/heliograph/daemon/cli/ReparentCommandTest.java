@@ -100,6 +100,22 @@ class ReparentCommandTest {
     }
 
     @Test
+    void when_a_lossless_failover_leaves_commits_behind_then_they_are_not_called_lost() {
+        String plan = "{'from':'db1:1','to':'db2:1','blockers':[],'lostTransactions':2,%s}";
+        String unconfirmed = "db2:1 lacks at least 2 unconfirmed commits, which no application saw succeed";
+        String possible = "failover of a is possible: db1:1 -> db2:1";
+
+        server.respond(200, json(plan.formatted("'expectedLoss':'none'")));
+        run("failover a --dry-run").expectDone(possible, "no acknowledged write would be lost", unconfirmed);
+        server.respond(200, json(plan.formatted("'loss':{'outcome':'none','text':'None lost.'}")));
+        run("failover a --yes").expectDone("None lost.", "failover of a completed: db1:1 -> db2:1", unconfirmed);
+        server.respond(200, json(plan.formatted("'expectedLoss':'lost'")));
+        assertThat(run("failover a --dry-run").out())
+                .contains("at least 2 transactions")
+                .doesNotContain("unconfirmed");
+    }
+
+    @Test
     void when_the_response_is_slow_then_the_steps_of_the_new_operation_are_printed_before_it() {
         server.respondAt(
                 "/v1/clusters/a", json("{'lastOperation':{'id':1," + TIMELINE.replace("db2", "earlier") + "}}"));

@@ -48,7 +48,7 @@ public record Run(int exitCode, String out, String err) {
     }
 
     /** The same with environment variables. */
-    static Run with(Map<String, String> environment, String... arguments) {
+    public static Run with(Map<String, String> environment, String... arguments) {
         return in(new CliEnvironment(environment, false, false, false), arguments);
     }
 

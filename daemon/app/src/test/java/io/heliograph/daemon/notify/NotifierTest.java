@@ -2,6 +2,7 @@ package io.heliograph.daemon.notify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.LossFinding;
@@ -42,6 +43,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("ci")
 class NotifierTest {
@@ -237,6 +240,35 @@ class NotifierTest {
         assertThat(events.get(1).path("text").asText()).contains("0-1:8-9", "unknown", "/a.sql");
     }
 
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            2 | NOT_ACKNOWLEDGED      | none | a: No acknowledged write was lost. 127.0.0.1:1 has returned with 2 unconfirmed commits
+            0 | UNKNOWN               | none | a: No acknowledged write was lost. 127.0.0.1:1 has returned with no transaction
+            2 | POSSIBLY_ACKNOWLEDGED | lost | a: Writes were lost: at least 2 transactions of 127.0.0.1:1.
+            """)
+    void when_a_measurement_settles_the_loss_then_its_event_begins_with_the_outcome(
+            int count, LossFinding finding, String outcome, String text) throws Exception {
+        publish("a", 1);
+        publish("a", 2);
+        rounds(2);
+        JsonNode change = events.remove(0);
+        assertThat(change.at("/loss/cause").asText()).isEqualTo("other-tool");
+
+        node.masters.append(new Command.RecordLoss(
+                "a",
+                change.path("revision").asLong(),
+                new MeasuredLoss(count == 0 ? "" : "0-1:8-9", count, true, finding, "", clock.millis())));
+        rounds(2);
+
+        assertThat(events).singleElement().satisfies(event -> {
+            assertThat(event.at("/loss/outcome").asText()).isEqualTo(outcome);
+            assertThat(event.path("text").asText()).startsWith(text);
+        });
+    }
+
     /** The formats of Slack, Teams and PagerDuty. */
     @Test
     void when_a_receiver_has_its_own_format_then_the_text_is_sent_in_that_format() throws Exception {
@@ -253,7 +285,8 @@ class NotifierTest {
                         "a has no working master. It is broken. Applications cannot write. Next step: Repair it. Run: repair");
         assertThat(events.get(1).path("text").asText()).isEqualTo("a: all is well again");
         assertThat(events.get(2).path("text").asText())
-                .isEqualTo("a: master changed from 127.0.0.1:1 to 127.0.0.2:1 (published)");
+                .isEqualTo(
+                        "a: It is unknown whether writes were lost, because Heliograph did not promote the new master. The master changed from 127.0.0.1:1 to 127.0.0.2:1 (published)");
         assertThat(events.get(2).path("event").asText()).isEqualTo("master-changed");
         assertThat(events.get(2).path("kind").asText()).isEqualTo("published");
         String link = "http://127.0.0.1:" + node.port() + "/#/clusters/a";
@@ -428,9 +461,9 @@ class NotifierTest {
         assertThat(received).hasSize(1);
         changeMasters(300);
 
-        rounds(20);
+        rounds(30);
 
-        assertThat(received).hasSize(3).allMatch(text -> text.length() < 12_100);
+        assertThat(received).hasSize(6).allMatch(text -> text.length() < 12_100);
         assertThat(received.stream().flatMap(String::lines).filter(line -> line.contains("master changed")))
                 .hasSize(304);
     }
@@ -547,7 +580,7 @@ class NotifierTest {
 
             assertThat(received)
                     .containsExactly(
-                            "c0: master changed from 127.0.0.1:1 to 127.0.0.2:1 (published)",
+                            "c0: It is unknown whether writes were lost, because Heliograph did not promote the new master. The master changed from 127.0.0.1:1 to 127.0.0.2:1 (published)",
                             "ends: all is well again");
         }
     }

@@ -144,7 +144,7 @@ public record AbortApi(
                 ClusterJson.deadline(cooldownUntil),
                 ProblemJson.listOf(collector.report(cluster)),
                 TopologyApi.probed(probes),
-                OperationJson.lastOf(cluster)));
+                OperationJson.lastOf(cluster, node.state().history())));
     }
 
     /** Empty if this node has no login. */

@@ -14,6 +14,7 @@ import io.heliograph.daemon.admin.Declaration;
 import io.heliograph.daemon.condition.ActiveCondition;
 import io.heliograph.daemon.condition.Condition.Severity;
 import io.heliograph.daemon.config.Durations;
+import io.heliograph.daemon.ha.explain.LossSummary;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.health.ClusterReport;
@@ -42,6 +43,7 @@ public record ClusterJson(LocalNode node, LiveController controller, HealthColle
             String alias,
             HostPort name,
             HostPort master,
+            @Nullable LossSummary loss,
             long revision,
             @JsonInclude(Include.NON_NULL) @Nullable Long generation,
             boolean withdrawn,
@@ -119,6 +121,7 @@ public record ClusterJson(LocalNode node, LiveController controller, HealthColle
                 cluster.alias(),
                 cluster.name(),
                 cluster.master().address(),
+                LossSummary.ofLast(node.state().history().of(cluster.alias())),
                 cluster.revision().value(),
                 cluster.generation() == 0 ? null : cluster.generation(),
                 cluster.isWithdrawn(),

@@ -60,8 +60,8 @@ public record ClustersApi(
 
     private ApiResponse get(ApiRequest request) {
         RegisteredCluster cluster = node.cluster(request.path("alias"));
-        return ApiResponse.ok(json.of(
-                cluster, OperationJson.lastOf(cluster, node.state().history().of(cluster.alias()))));
+        return ApiResponse.ok(
+                json.of(cluster, OperationJson.lastOf(cluster, node.state().history())));
     }
 
     private Stream<RegisteredCluster> clusters(ApiRequest request) {

@@ -37,7 +37,8 @@ public record DeclarationsApi(LocalNode node, WriteHandler writes, Declarations 
     private static final int MAX_WAITING = 10_000;
 
     @RequestSchema("declareCluster")
-    record Declare(@JsonUnwrapped Declaration declaration, boolean force, boolean dryRun) {}
+    record Declare(
+            @JsonUnwrapped Declaration declaration, boolean acceptUnboundedLoss, boolean force, boolean dryRun) {}
 
     @ResponseSchema("declareCluster")
     record Preview(
@@ -110,7 +111,8 @@ public record DeclarationsApi(LocalNode node, WriteHandler writes, Declarations 
                 && node.state().clusters().waiting().size() >= MAX_WAITING) {
             throw new HttpProblem(ProblemKind.FULL, MAX_WAITING + " clusters wait for their first master already");
         }
-        Declarations.Plan plan = HttpProblem.require(declarations.plan(alias, known, declared, body.force()));
+        Declarations.Plan plan = HttpProblem.require(declarations.plan(
+                alias, known, declared, new Declarations.Overrides(body.force(), body.acceptUnboundedLoss())));
         if (isDryRun) {
             return CompletableFuture.completedFuture(ApiResponse.ok(new Preview(
                     plan.master(),

@@ -58,7 +58,9 @@ public record DryRuns(LocalNode node, LiveController controller) {
         return respond(
                 new DryRunText(System.currentTimeMillis()).ofCluster(alias, command, forecast),
                 new Outlook(
-                        OperationJson.lastOf(run.before().clusters().get(alias).orElseThrow()),
+                        OperationJson.lastOf(
+                                run.before().clusters().get(alias).orElseThrow(),
+                                node.state().history()),
                         ReadinessJson.of(run.after().clusters().get(alias).orElseThrow(), forecast.readiness())));
     }
 

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.ServerState;
 import io.heliograph.daemon.ha.explain.TimelineText;
-import io.heliograph.fsm.MasterChange;
+import io.heliograph.fsm.MasterHistory;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.List;
@@ -22,12 +22,7 @@ record OperationJson(
         @JsonUnwrapped TimelineJson steps) {
 
     /** The running or last switchover or failover; null for none. */
-    static @Nullable OperationJson lastOf(RegisteredCluster cluster) {
-        return lastOf(cluster, List.of());
-    }
-
-    /** @param history the cluster's changes of master, which have the loss that was measured afterwards */
-    static @Nullable OperationJson lastOf(RegisteredCluster cluster, List<MasterChange> history) {
+    static @Nullable OperationJson lastOf(RegisteredCluster cluster, MasterHistory history) {
         Reparent last = cluster.reparentOrNull();
         return last == null
                 ? null
@@ -39,10 +34,6 @@ record OperationJson(
                         last.phase(),
                         last.explanation(),
                         cluster.roles().all(ServerState::isDiverged),
-                        history.stream()
-                                .filter(change -> change.timeline().equals(last.timeline()))
-                                .findFirst()
-                                .map(TimelineJson::of)
-                                .orElseGet(() -> TimelineJson.of(last.timeline())));
+                        TimelineJson.of(last, history.of(cluster.alias())));
     }
 }

@@ -3,6 +3,7 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.heliograph.daemon.ha.explain.ReadinessText;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -14,7 +15,8 @@ record ReadinessJson(
         boolean automatic,
         boolean ready,
         @JsonUnwrapped @Nullable Plan plan,
-        @JsonInclude(Include.NON_NULL) @Nullable List<BlockerJson> blockers) {
+        @JsonInclude(Include.NON_NULL) @Nullable List<BlockerJson> blockers,
+        @JsonInclude(Include.NON_NULL) @Nullable String note) {
 
     /** See {@link Readiness.Ready}. */
     record Plan(
@@ -36,11 +38,12 @@ record ReadinessJson(
 
     static @Nullable ReadinessJson of(RegisteredCluster cluster, @Nullable Readiness readiness) {
         boolean isAutomatic = cluster.policy().isAutomatic();
+        String note = cluster.policy().isLossless() ? ReadinessText.LOGINS_HELD : null;
         if (readiness instanceof Readiness.Blocked blocked) {
-            return new ReadinessJson(isAutomatic, false, null, BlockerJson.of(blocked.blockers()));
+            return new ReadinessJson(isAutomatic, false, null, BlockerJson.of(blocked.blockers()), note);
         }
         return readiness instanceof Readiness.Ready ready
-                ? new ReadinessJson(isAutomatic, true, Plan.of(ready), null)
+                ? new ReadinessJson(isAutomatic, true, Plan.of(ready), null, note)
                 : null;
     }
 }

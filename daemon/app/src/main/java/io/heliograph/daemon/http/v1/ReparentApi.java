@@ -3,8 +3,10 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.heliograph.command.LossOutcome;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.admin.Reparents;
+import io.heliograph.daemon.ha.explain.LossSummary;
 import io.heliograph.daemon.ha.model.Blocker;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.plan.Request;
@@ -89,7 +91,10 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
             List<BlockerJson> blockers) {}
 
     @ResponseSchema("ReparentResult")
-    record Preview(@JsonUnwrapped Summary summary, @JsonUnwrapped DryRuns.Outlook outlook) {}
+    record Preview(
+            @JsonUnwrapped Summary summary,
+            LossSummary.@Nullable Outcome expectedLoss,
+            @JsonUnwrapped DryRuns.Outlook outlook) {}
 
     @ResponseSchema("ReparentResult")
     record Completed(@JsonUnwrapped Summary summary, @JsonUnwrapped TimelineJson steps, String reason, long revision) {}
@@ -173,8 +178,12 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
                 plan.blockers().isEmpty() ? plan.warnings() : List.of(),
                 BlockerJson.of(plan.blockers()));
         if (isDryRun) {
+            LossOutcome outcome = plan.outcome();
             return CompletableFuture.completedFuture(ApiResponse.ok(new Preview(
-                    planned, new DryRuns.Outlook(OperationJson.lastOf(cluster), clusters.assess(cluster)))));
+                    planned,
+                    outcome == null ? null : LossSummary.Outcome.of(outcome),
+                    new DryRuns.Outlook(
+                            OperationJson.lastOf(cluster, node.state().history()), clusters.assess(cluster)))));
         }
         if (!plan.blockers().isEmpty()) {
             return CompletableFuture.completedFuture(blocked(operation, plan.blockers(), planned));
@@ -228,7 +237,7 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
                             + alias,
                     NotCommitted.PARTIAL));
         }
-        TimelineJson steps = TimelineJson.of(reparent.timeline());
+        TimelineJson steps = TimelineJson.of(reparent, node.state().history().of(alias));
         if (Reparents.isPending(reparent)) {
             return CompletableFuture.completedFuture(ProblemKind.OUTCOME_UNKNOWN.response(
                     operation + " is still running; heliograph cluster show " + alias

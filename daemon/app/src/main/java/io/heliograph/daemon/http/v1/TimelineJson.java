@@ -1,6 +1,9 @@
 package io.heliograph.daemon.http.v1;
 
+import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.admin.Reparents;
+import io.heliograph.daemon.ha.explain.LossSummary;
 import io.heliograph.daemon.ha.explain.TimelineText;
 import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.fsm.MasterChange;
@@ -11,28 +14,47 @@ import org.jspecify.annotations.Nullable;
 /** The timeline of a switchover or failover, and its summary. */
 @ResponseSchema(value = "Problem", isPart = true)
 record TimelineJson(
-        @Nullable Long outageMillis, boolean outageIsLowerBound, @Nullable String dataLoss, List<StepJson> timeline) {
+        @Nullable LossSummary loss,
+        @Nullable Long outageMillis,
+        boolean outageIsLowerBound,
+        @Nullable String dataLoss,
+        @Nullable String unconfirmedCommits,
+        List<StepJson> timeline) {
 
     record StepJson(Instant time, Step.Type type, String text) {}
 
-    static TimelineJson of(List<Step> steps) {
-        String dataLoss = steps.stream()
+    static TimelineJson of(MasterChange change) {
+        return of(change.timeline(), change);
+    }
+
+    /** @param history the cluster's changes of master, oldest first */
+    static TimelineJson of(Reparent reparent, List<MasterChange> history) {
+        // until the promotion, an entry with the same two servers is this reparent's only if it is the newest
+        int oldest = Reparents.isPromoted(reparent) ? 0 : Math.max(0, history.size() - 1);
+        return of(
+                reparent.timeline(),
+                history.stream()
+                        .skip(oldest)
+                        .filter(change -> change.from().equals(reparent.from())
+                                && change.to().equals(reparent.to()))
+                        .reduce((earlier, later) -> later)
+                        .orElse(null));
+    }
+
+    /** @param change null if the master has not changed */
+    private static TimelineJson of(List<Step> steps, @Nullable MasterChange change) {
+        String reported = steps.stream()
                 .filter(step -> step.type() == Step.Type.DATA_LOSS)
                 .map(Step::text)
                 .reduce((earlier, later) -> later)
                 .orElse(null);
         return new TimelineJson(
-                Step.outageMillis(steps).orElse(null), Step.isOutageLowerBound(steps), dataLoss, steps(steps));
-    }
-
-    /** Includes the loss that was measured after the failover. */
-    static TimelineJson of(MasterChange change) {
-        TimelineJson recorded = of(change.timeline());
-        return new TimelineJson(
-                recorded.outageMillis,
-                recorded.outageIsLowerBound,
-                TimelineText.dataLoss(change, recorded.dataLoss),
-                recorded.timeline);
+                change == null ? null : LossSummary.of(change),
+                Step.outageMillis(steps).orElse(null),
+                Step.isOutageLowerBound(steps),
+                change == null ? reported : TimelineText.dataLoss(change, reported),
+                change == null ? null : TimelineText.unconfirmedCommits(change),
+                steps(steps));
     }
 
     static List<StepJson> steps(List<Step> steps) {

@@ -9,6 +9,7 @@ import io.heliograph.daemon.admin.NameCheck;
 import io.heliograph.daemon.condition.Condition.Severity;
 import io.heliograph.daemon.db.GtidSet;
 import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.daemon.ha.explain.LossSummary;
 import io.heliograph.daemon.ha.explain.ServerClauses;
 import io.heliograph.daemon.ha.model.ClusterStatus;
 import io.heliograph.daemon.ha.model.ClusterView;
@@ -69,6 +70,7 @@ public record TopologyApi(LocalNode node, LiveController controller, HealthColle
     @ResponseSchema("Topology")
     record Topology(
             HostPort master,
+            @Nullable LossSummary loss,
             boolean withdrawn,
             boolean blank,
             Severity severity,
@@ -239,6 +241,7 @@ public record TopologyApi(LocalNode node, LiveController controller, HealthColle
         ClusterStatus status = Objects.requireNonNullElse(shown.status(), ClusterStatus.INITIAL);
         return new Topology(
                 cluster.master().address(),
+                LossSummary.ofLast(node.state().history().of(cluster.alias())),
                 cluster.isWithdrawn(),
                 node.state().isBlank(cluster),
                 shown.severity(),
@@ -247,7 +250,7 @@ public record TopologyApi(LocalNode node, LiveController controller, HealthColle
                         .monitored(cluster, status, ReadinessJson.of(cluster, status.readiness())),
                 shown.health(),
                 shown.failover(),
-                OperationJson.lastOf(cluster, node.state().history().of(cluster.alias())),
+                OperationJson.lastOf(cluster, node.state().history()),
                 servers);
     }
 

@@ -161,6 +161,7 @@ paths:
                 sameDcOnly: { type: boolean, description: "An automatic failover stays in the master's data centre. Needs the data centre of every server." }
                 publishReplicas: { type: boolean, description: "Publish the replicas that serve reads. False deletes the key, and resets maxReplicaLag." }
                 maxReplicaLag: { type: string, description: "The highest lag of a published replica: 1s to 1d, or default, which is 10s." }
+                acceptUnboundedLoss: { type: boolean, description: "Without hooks.fence, turning automatic failover on with maxDataLoss, or changing that bound, gets 409 unless this is true. Not stored." }
                 force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
               additionalProperties: false
       responses: *write
@@ -208,6 +209,7 @@ paths:
                 sameDcOnly: { type: boolean }
                 publishReplicas: { type: boolean }
                 maxReplicaLag: { type: string }
+                acceptUnboundedLoss: { type: boolean, description: "Without hooks.fence, turning automatic failover on with maxDataLoss, or changing that bound, gets 409 unless this is true. Not stored." }
                 force: { type: boolean, description: "Ignore the ignorable blockers of automatic failover." }
                 dryRun: { type: boolean, description: "Change nothing. Does not check whether automatic failover would work." }
               additionalProperties: false
@@ -988,7 +990,9 @@ components:
         warnings: { type: array, items: { type: string } }
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
         outageIsLowerBound: { $ref: "#/components/schemas/OutageIsLowerBound" }
+        loss: { $ref: "#/components/schemas/Loss" }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }
+        unconfirmedCommits: { $ref: "#/components/schemas/UnconfirmedCommits" }
         timeline: { $ref: "#/components/schemas/Timeline" }
       required: [type, title, status, detail, next]
       additionalProperties: false
@@ -1030,6 +1034,7 @@ components:
         alias: { type: string }
         name: { $ref: "#/components/schemas/HostPort" }
         master: { $ref: "#/components/schemas/HostPort" }
+        loss: { description: "Of the last change of master.", $ref: "#/components/schemas/Loss" }
         revision: { $ref: "#/components/schemas/Revision" }
         generation: { type: integer, format: int64, description: "The highest that a publish has had. Absent if none had one." }
         withdrawn: { $ref: "#/components/schemas/Withdrawn" }
@@ -1049,7 +1054,7 @@ components:
         delivered: { type: object, additionalProperties: { $ref: "#/components/schemas/StoreFlags" } }
         lastOperation: { description: "Only from GET /v1/clusters/{alias}.", $ref: "#/components/schemas/Operation" }
         problems: { $ref: "#/components/schemas/HealthProblems" }
-      required: [alias, name, master, revision, withdrawn, blank, quorum, asOf, entries, delivered, problems]
+      required: [alias, name, master, loss, revision, withdrawn, blank, quorum, asOf, entries, delivered, problems]
       additionalProperties: false
     WaitingCluster:
       type: object
@@ -1322,6 +1327,7 @@ components:
       type: object
       properties:
         master: { $ref: "#/components/schemas/HostPort" }
+        loss: { description: "Of the last change of master.", $ref: "#/components/schemas/Loss" }
         health: { $ref: "#/components/schemas/Badge" }
         failover: *failoverState
         conditions: { $ref: "#/components/schemas/Conditions" }
@@ -1361,7 +1367,7 @@ components:
             required: [server, dataCentre, eligible, blocker, known, lagSeconds, state, problem, source, receiving, position, version, semiSync, errantTransactions, servesReads, readBlocker, probes]
             additionalProperties: false
         problems: { $ref: "#/components/schemas/HealthProblems" }
-      required: [master, health, failover, conditions, condition, severity, since, message, proposal, withdrawn, blank, monitoring, rebuilds, readiness, servers, problems]
+      required: [master, loss, health, failover, conditions, condition, severity, since, message, proposal, withdrawn, blank, monitoring, rebuilds, readiness, servers, problems]
       additionalProperties: false
     Conditions:
       description: All that is wrong with a monitored cluster, causes before their consequences.
@@ -1389,9 +1395,11 @@ components:
         errantServers: { description: "Servers with errant transactions, which could not rejoin; rebuild them.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
         outageIsLowerBound: { $ref: "#/components/schemas/OutageIsLowerBound" }
+        loss: { $ref: "#/components/schemas/Loss" }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }
+        unconfirmedCommits: { $ref: "#/components/schemas/UnconfirmedCommits" }
         timeline: { $ref: "#/components/schemas/Timeline" }
-      required: [id, kind, from, to, phase, reason, errantServers, outageMillis, outageIsLowerBound, dataLoss, timeline]
+      required: [id, kind, from, to, phase, reason, errantServers, outageMillis, outageIsLowerBound, loss, dataLoss, unconfirmedCommits, timeline]
       additionalProperties: false
     Rebuilds: { description: The running or last rebuild of each server that has had one., type: array, items: { $ref: "#/components/schemas/Rebuild" } }
     Rebuild:
@@ -1414,7 +1422,20 @@ components:
       additionalProperties: false
     OutageMillis: { description: "How long applications could not commit; null until a master is promoted, and if writes never stopped.", type: [integer, "null"] }
     OutageIsLowerBound: { description: "Whether the start or the end of the outage was not seen, so that it lasted at least outageMillis.", type: boolean }
-    DataLoss: { description: "The text of the step data-loss; null without one. In the history, the measuredLoss precedes it.", type: [string, "null"] }
+    Loss:
+      description: >-
+        What a change of master has done to acknowledged writes, by all evidence so far. It can change when the old master returns.
+        Null if the master has not changed, or if the history no longer has the change.
+      type: [object, "null"]
+      properties:
+        outcome: { description: "none: no acknowledged write was lost.", enum: [none, lost, unknown] }
+        atLeast: { description: "The number of lost transactions; null unless the outcome is lost.", type: [integer, "null"] }
+        cause: { description: "Null unless the outcome is unknown.", enum: [other-tool, unprotected, forced, vanished-replica, misleading-gtids, unchecked-commits, restarted, not-recorded, null] }
+        text: { description: "The same in one sentence.", type: string }
+      required: [outcome, atLeast, cause, text]
+      additionalProperties: false
+    DataLoss: { description: "The measuredLoss in words, and the text of the step data-loss. Null without either, and if the outcome of loss is none.", type: [string, "null"] }
+    UnconfirmedCommits: { description: "The measuredLoss in words, if the outcome of loss is none and the old master has extra commits; otherwise null.", type: [string, "null"] }
     Timeline:
       description: "The steps of a switchover, failover or rebuild, in the order in which they were recorded. Empty for other changes of master."
       type: array
@@ -1491,14 +1512,17 @@ components:
         from: { $ref: "#/components/schemas/HostPort" }
         to: { type: [string, "null"], description: "Null if no replica can be promoted." }
         blockers: { type: array, items: { $ref: "#/components/schemas/Blocker" } }
-        lostTransactions: { type: integer, description: "For a failover, the transactions that this node saw on the master and the planned candidate had not received." }
+        lostTransactions: { type: integer, description: "For a failover, the transactions that this node saw on the master and the planned candidate had not received. They are unconfirmed commits if expectedLoss, or the outcome of loss, is none." }
+        expectedLoss: { description: "For a dry run, the outcome of loss that a failover would have. Null for a switchover, and if there are blockers.", enum: [none, lost, unknown, null] }
         reason: { type: string }
         revision: { type: integer }
         delivered: { description: "After a wait.", type: object, additionalProperties: { $ref: "#/components/schemas/StoreFlags" } }
         unreachable: { description: "After a wait.", type: array, items: { type: string } }
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
         outageIsLowerBound: { $ref: "#/components/schemas/OutageIsLowerBound" }
+        loss: { $ref: "#/components/schemas/Loss" }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }
+        unconfirmedCommits: { $ref: "#/components/schemas/UnconfirmedCommits" }
         timeline: { $ref: "#/components/schemas/Timeline" }
         warnings: { description: "Present if a replica could not be checked, or if the post-promote hook has failed or has not ended.", type: array, items: { type: string } }
         readiness: { description: "For a dry run.", $ref: "#/components/schemas/Readiness" }
@@ -1519,6 +1543,7 @@ components:
         worstCaseLossMillis: { description: "The total period of acknowledged writes that may be lost; 0 with semi-sync; null if no fence bounds it.", type: [integer, "null"] }
         warnings: { description: Failures that would block the failover or lose more., type: array, items: { type: string } }
         blockers: { description: The most important first., type: array, minItems: 1, items: { $ref: "#/components/schemas/Blocker" } }
+        note: { description: "What protects blocked commits. Present with lossless automatic failover; no warning.", type: string }
       required: [automatic, ready]
       additionalProperties: false
     Blocker:
@@ -1570,7 +1595,9 @@ components:
         unreachable: { type: array, items: { type: string } }
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
         outageIsLowerBound: { $ref: "#/components/schemas/OutageIsLowerBound" }
+        loss: { $ref: "#/components/schemas/Loss" }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }
+        unconfirmedCommits: { $ref: "#/components/schemas/UnconfirmedCommits" }
         timeline: { $ref: "#/components/schemas/Timeline" }
         measuredLoss:
           description: "The transactions that the old master of a failover had on its return, and that the cluster lacks; null until then."
@@ -1583,7 +1610,7 @@ components:
             saved: { description: "Where a rebuild has saved them; empty until then.", type: string }
           required: [gtids, count, exact, finding, saved]
           additionalProperties: false
-      required: [cluster, kind, from, to, reason, by, revision, time, delivered, unreachable, outageMillis, outageIsLowerBound, dataLoss, measuredLoss, timeline]
+      required: [cluster, kind, from, to, reason, by, revision, time, delivered, unreachable, outageMillis, outageIsLowerBound, loss, dataLoss, unconfirmedCommits, measuredLoss, timeline]
       additionalProperties: false
     LeaderEvent:
       type: object

@@ -7,6 +7,7 @@ import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.LossOutcome;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.condition.Condition;
@@ -306,6 +307,7 @@ class ReparentPlannerTest {
 
         assertThat(plan.reparent().kind()).isEqualTo(Reparent.Kind.FORCED_FAILOVER);
         assertThat(plan.lostTransactions()).isOne();
+        assertThat(plan.outcome()).isEqualTo(new LossOutcome.Lost(1));
         assertPromotes(plan, two);
         assertThat(cluster().reparentOrNull().reason()).contains("lacks at least 1 transaction");
     }
@@ -542,7 +544,7 @@ class ReparentPlannerTest {
                 .singleElement()
                 .asString()
                 .startsWith("0 of the replicas can send semi-sync ACKs")
-                .endsWith("add --max-data-loss 5s");
+                .contains("add --max-data-loss 5s", "--accept-unbounded-loss");
         assertThat(statements).isEmpty();
     }
 

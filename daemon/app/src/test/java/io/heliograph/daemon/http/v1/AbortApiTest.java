@@ -6,12 +6,16 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.command.Command;
 import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.LossFinding;
+import io.heliograph.command.LossOutcome;
 import io.heliograph.command.Master;
+import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Reparent.Kind;
 import io.heliograph.command.Reparent.Phase;
 import io.heliograph.command.Step;
+import io.heliograph.daemon.cli.Run;
 import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
@@ -20,9 +24,11 @@ import io.heliograph.net.HostPort;
 import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -70,6 +76,13 @@ class AbortApiTest {
     }
 
     private void publish(HostPort server) {
+        publish(server, null);
+    }
+
+    private void publish(HostPort server, @Nullable LossOutcome outcome) {
+        if (outcome != null) {
+            commit(new Command.RaiseLevel(LossOutcome.LEVEL));
+        }
         commit(new Command.PromoteMaster(
                 cluster().reparentOrNull().id(),
                 new Command.SetMaster("orders", "mysql/master", new Master(server, "", ""), null, false, "why", 1, 0),
@@ -78,7 +91,7 @@ class AbortApiTest {
                 List.of(),
                 3_600_000,
                 null,
-                null));
+                outcome));
     }
 
     private void advance(Phase phase, Step... steps) {
@@ -223,6 +236,80 @@ class AbortApiTest {
                     assertThat(operation.path("timeline").findValuesAsText("type"))
                             .containsExactly("started", "writes-stopped", "data-loss", "published", "promoted");
                 });
+    }
+
+    /** The last operation, as the cluster and its topology show it, and the entry of the history. */
+    private List<JsonNode> operations() {
+        return List.of(
+                node.client.get(ORDERS).json().path("lastOperation"),
+                node.client.get(ORDERS + "/topology").json().path("lastOperation"),
+                node.client.get("/v1/history").json().path(0));
+    }
+
+    private Run run(String command) {
+        return Run.with(Map.of(), (command + " -e http://127.0.0.1:" + node.port()).split(" "));
+    }
+
+    @Test
+    void when_a_failover_has_lost_writes_then_its_response_and_every_view_say_so_first() {
+        assertThat(node.client.get(ORDERS).json().path("loss").isNull()).isTrue();
+        master.down();
+        CompletableFuture<Run> failover = CompletableFuture.supplyAsync(() -> run("failover orders --yes"));
+        await().atMost(Patience.seconds(10)).until(() -> cluster().isDemoting() || failover.isDone());
+        assertThat(operations().get(0).path("loss").isNull()).isTrue();
+
+        publish(replica.address(), new LossOutcome.Lost(27));
+        advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));
+        advance(Phase.DONE);
+
+        String text = "Writes were lost: at least 27 transactions of " + master.address() + ".";
+        assertThat(failover.join().out()).startsWith(text);
+        assertThat(run("cluster show orders").out()).startsWith("last change of master: " + text);
+        assertThat(run("history").out().lines()).element(1).asString().startsWith("at least 27 ");
+        List<JsonNode> views = new ArrayList<>(operations());
+        views.add(node.client.get(ORDERS).json());
+        views.add(node.client.get("/v1/clusters").json().path(0));
+        assertThat(views).allSatisfy(view -> {
+            assertThat(view.at("/loss/outcome").asText()).isEqualTo("lost");
+            assertThat(view.at("/loss/atLeast").asLong()).isEqualTo(27);
+            assertThat(view.at("/loss/cause").isNull()).isTrue();
+        });
+    }
+
+    @Test
+    void when_the_old_master_has_only_unconfirmed_commits_then_nothing_calls_them_data_loss() {
+        begin(Kind.MANUAL_FAILOVER);
+        publish(replica.address(), new LossOutcome.Unknown(LossOutcome.Cause.VANISHED_REPLICA));
+        advance(Phase.DONE);
+        assertThat(operations())
+                .allSatisfy(each -> assertThat(each.at("/loss/cause").asText()).isEqualTo("vanished-replica"));
+        assertThat(run("history").out()).contains("only assumed to have sent no ACK");
+
+        commit(new Command.RecordLoss(
+                "orders",
+                operations().get(2).path("revision").asLong(),
+                new MeasuredLoss("0-1:8", 1, true, LossFinding.NOT_ACKNOWLEDGED, "", 1)));
+
+        assertThat(operations()).allSatisfy(each -> {
+            assertThat(each.at("/loss/outcome").asText()).isEqualTo("none");
+            assertThat(each.path("dataLoss").isNull()).isTrue();
+        });
+        assertThat(operations().get(2).at("/measuredLoss/count").asLong()).isOne();
+        for (String command : List.of("history", "history --timeline", "cluster show orders")) {
+            assertThat(run(command).out())
+                    .contains("1 unconfirmed commit", "0-1:8")
+                    .doesNotContain("  data loss");
+        }
+    }
+
+    @Test
+    void when_an_operation_is_aborted_without_a_new_master_then_only_the_cluster_has_the_earlier_loss() {
+        node.state.setMaster("orders", replica.address().toString());
+        node.state.setMaster("orders", master.address().toString());
+        begin(Kind.MANUAL_FAILOVER);
+
+        assertThat(abort().at("/lastOperation/loss").isNull()).isTrue();
+        assertThat(node.client.get(ORDERS).json().at("/loss/cause").asText()).isEqualTo("other-tool");
     }
 
     @Test

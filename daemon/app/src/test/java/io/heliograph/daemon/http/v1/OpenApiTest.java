@@ -219,7 +219,8 @@ class OpenApiTest {
                     node,
                     "PATCH",
                     orders,
-                    "{'autoFailover':true,'maxDataLoss':'5s','prefer':['" + two.address() + "']}",
+                    "{'autoFailover':true,'maxDataLoss':'5s','acceptUnboundedLoss':true,'prefer':['" + two.address()
+                            + "']}",
                     200);
             call(node, "POST", orders + "/acknowledge", "", 200);
             call(

@@ -270,7 +270,12 @@ class SettingsApiTest {
     @ParameterizedTest
     @CsvSource(
             quoteCharacter = '"',
-            value = {"'addServers':['db4:3306']", "'noPromote':['db2:3306']", "'maxDataLoss':'5s'"})
+            value = {
+                "'addServers':['db4:3306']",
+                "'noPromote':['db2:3306']",
+                "'maxDataLoss':'5s','acceptUnboundedLoss':true"
+            },
+            delimiter = '|')
     void when_a_change_affects_automatic_failover_then_the_servers_are_checked_again(String fields) {
         enableAutoFailover();
         RegisteredCluster before = cluster();

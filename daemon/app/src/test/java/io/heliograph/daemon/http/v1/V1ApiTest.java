@@ -67,7 +67,7 @@ class V1ApiTest {
     @Test
     void when_a_cluster_is_added_then_it_is_committed_and_shown() {
         String shown =
-                "{\"alias\":\"orders\",\"name\":\"db1:3306\",\"master\":\"db1:3306\",\"revision\":FIRST,\"withdrawn\":false,\"blank\":false,\"problems\":[],"
+                "{\"alias\":\"orders\",\"name\":\"db1:3306\",\"master\":\"db1:3306\",\"loss\":null,\"revision\":FIRST,\"withdrawn\":false,\"blank\":false,\"problems\":[],"
                         + AGE + ",\"entries\":" + ENTRIES + ",\"delivered\":{\"dc1\":{\"internal\":false}}}";
 
         expect(
@@ -194,7 +194,8 @@ class V1ApiTest {
                 200,
                 "[{\"cluster\":\"orders\",\"kind\":\"published\",\"from\":\"db1:3306\",\"to\":\"db2:3307\",\"reason\":\"dead ☠\",\"by\":\"\",\"revision\":"
                         + Revision.of(1, 3).value() + ",\"time\":\"2024-01-01T00:00:00Z\","
-                        + "\"outageMillis\":null,\"outageIsLowerBound\":false,\"dataLoss\":null,\"timeline\":[],\"measuredLoss\":null,"
+                        + "\"loss\":{\"outcome\":\"unknown\",\"atLeast\":null,\"cause\":\"other-tool\",\"text\":\"It is unknown whether writes were lost, because Heliograph did not promote the new master.\"},"
+                        + "\"outageMillis\":null,\"outageIsLowerBound\":false,\"dataLoss\":null,\"unconfirmedCommits\":null,\"timeline\":[],\"measuredLoss\":null,"
                         + "\"delivered\":{\"dc1\":{\"internal\":null}},\"unreachable\":[]}]");
         client.call("PUT", "/v1/clusters/orders/master", "{\"master\":\"db3:3307\"}");
         assertThat(client.get("/v1/history").json().at("/0/to").asText()).isEqualTo("db3:3307");

@@ -402,8 +402,8 @@ public final class Advice {
                         Commands.configure(alias, "--auto-failover"))
                 .or(Remedy.ofLastResort(
                         "Stay asynchronous, and set a maximum data loss.",
-                        Commands.configure(alias, "--max-data-loss 5s"),
-                        "Every failover can lose acknowledged writes."));
+                        Commands.configure(alias, "--max-data-loss 5s --accept-unbounded-loss"),
+                        "Every failover can lose acknowledged writes. Without a fence hook, that loss has no bound."));
     }
 
     public static Remedy repairApplier(String alias, HostPort server) {

@@ -13,7 +13,7 @@ public final class PreflightText {
 
     public static final String NO_CANDIDATE = "no replica can be promoted";
     public static final String ACCEPT_DATA_LOSS =
-            "to accept data loss with asynchronous replication, add --max-data-loss 5s";
+            "to accept data loss with asynchronous replication, add --max-data-loss 5s, and without a fence hook also --accept-unbounded-loss";
 
     public static final String LOSS_UNKNOWN =
             "the data loss is unknown: nothing proves that the replicas have every acknowledged write";

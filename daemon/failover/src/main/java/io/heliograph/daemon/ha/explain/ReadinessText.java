@@ -41,7 +41,11 @@ public final class ReadinessText {
 
     /** Follows the cause of a cooldown. */
     public static final String LONG_COOLDOWN =
-            ". The cooldown lasts a full hour, because that failover was either not lossless or the second within an hour";
+            ". The cooldown lasts a full hour, because the shorter default is only for a lossless failover that is the first within an hour";
+
+    /** A note, not a warning. It applies to every cluster with lossless automatic failover. */
+    public static final String LOGINS_HELD =
+            "while commits get no semi-sync ACK, new logins of the users whose commits wait are held or refused";
 
     private ReadinessText() {}
 

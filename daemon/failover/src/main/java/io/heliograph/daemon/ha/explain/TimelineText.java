@@ -1,6 +1,7 @@
 package io.heliograph.daemon.ha.explain;
 
 import io.heliograph.command.LossFinding;
+import io.heliograph.command.LossOutcome;
 import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.GtidSet;
@@ -8,6 +9,7 @@ import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.net.HostPort;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** The steps of a switchover or failover, and what it waits for. Each is one line without a full stop. */
@@ -119,7 +121,24 @@ public final class TimelineText {
         return master + " may still accept writes; " + receivers;
     }
 
-    public static String measuredLoss(HostPort old, MeasuredLoss loss) {
+    /** What the old master of a failover had when it returned. */
+    public static String measurement(MasterChange failover, MeasuredLoss loss) {
+        return Objects.requireNonNullElseGet(unconfirmedCommits(failover), () -> measuredLoss(failover.from(), loss));
+    }
+
+    /** The extra commits of the old master, if no acknowledged write was lost; otherwise null. */
+    public static @Nullable String unconfirmedCommits(MasterChange change) {
+        MeasuredLoss extra = change.loss();
+        if (extra == null || extra.count() == 0 || !(change.outcome() instanceof LossOutcome.Kept)) {
+            return null;
+        }
+        return change.from() + " has returned with " + extra.count()
+                + (extra.count() == 1 ? " unconfirmed commit" : " unconfirmed commits")
+                + ", which no application saw succeed: " + extra.gtids()
+                + (extra.saved().isEmpty() ? "" : "; " + extra.saved());
+    }
+
+    private static String measuredLoss(HostPort old, MeasuredLoss loss) {
         String found = loss.count() == 0
                 ? "no transaction that the cluster lacks"
                 : GtidSet.parse(loss.gtids()).sizeText() + " that the cluster lacks: " + loss.gtids();
@@ -221,12 +240,15 @@ public final class TimelineText {
     }
 
     /**
-     * Returns what a change of master has lost; null for nothing. The measurement comes first, because it corrects what
-     * was known during the failover.
+     * Returns what a change of master has lost; null if no acknowledged write was lost. The measurement comes first,
+     * because it corrects what was known during the failover.
      *
      * @param reported what the timeline says was lost; null for nothing
      */
     public static @Nullable String dataLoss(MasterChange change, @Nullable String reported) {
+        if (change.outcome() instanceof LossOutcome.Kept) {
+            return null;
+        }
         MeasuredLoss loss = change.loss();
         return loss == null || (loss.count() == 0 && reported == null)
                 ? reported

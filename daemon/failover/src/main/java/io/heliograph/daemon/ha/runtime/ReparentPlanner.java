@@ -2,6 +2,7 @@ package io.heliograph.daemon.ha.runtime;
 
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.LossOutcome;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Reparent;
 import io.heliograph.daemon.db.CopyFacts;
@@ -28,6 +29,7 @@ import io.heliograph.daemon.ha.model.Hook;
 import io.heliograph.daemon.ha.model.Readiness;
 import io.heliograph.daemon.ha.plan.Candidates;
 import io.heliograph.daemon.ha.plan.Candidates.Candidate;
+import io.heliograph.daemon.ha.plan.FailoverPlan;
 import io.heliograph.daemon.ha.plan.Request;
 import io.heliograph.daemon.ha.rebuild.RebuildCheck;
 import io.heliograph.daemon.ha.reparent.Attempt;
@@ -141,6 +143,7 @@ public final class ReparentPlanner {
      * @param blockers empty if the operation can begin
      * @param lostTransactions for a failover, how many transactions this node saw on the master or a replica that the
      *     candidate has not received. The failover may still fetch some of them from another replica
+     * @param outcome what a failover would do to acknowledged writes; null for a switchover, and if there are blockers
      * @param warnings the {@link Preflight#warnings}, and one for each replica that could not be checked
      */
     public record Plan(
@@ -149,6 +152,7 @@ public final class ReparentPlanner {
             long revision,
             List<Blocker> blockers,
             long lostTransactions,
+            @Nullable LossOutcome outcome,
             List<String> warnings) {
 
         /** Commits the start of a plan that has no blockers. The leader's controller then executes it. */
@@ -323,7 +327,8 @@ public final class ReparentPlanner {
     }
 
     private static Plan blocked(RegisteredCluster cluster, Kind kind, String message) {
-        return new Plan(null, null, cluster.revision().value(), List.of(new Blocker(kind, message)), 0, List.of());
+        return new Plan(
+                null, null, cluster.revision().value(), List.of(new Blocker(kind, message)), 0, null, List.of());
     }
 
     /**
@@ -741,7 +746,15 @@ public final class ReparentPlanner {
                         server, servers.outcome(server).message()))
                 .forEach(warnings::add);
         return new Plan(
-                preflight.reparent(), to, cluster.revision().value(), blockers, preflight.lostTransactions(), warnings);
+                preflight.reparent(),
+                to,
+                cluster.revision().value(),
+                blockers,
+                preflight.lostTransactions(),
+                blockers.isEmpty()
+                        ? preflight.failoverPlan().map(FailoverPlan::outcome).orElse(null)
+                        : null,
+                warnings);
     }
 
     /** Maps a host name to the monitored server with the same address. Waits for the DNS lookup, if one is needed. */

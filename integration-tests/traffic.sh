@@ -61,7 +61,7 @@
 #
 # --partition cuts off the master's data centre in the same cluster, together with clients that use MySQL Connector/J, and with round
 # trips of 70 ms. --repeat gives the number of rounds. The last line reads "rounds=… acknowledged=… missing=0 problems=0". The exit code is
-# 0 if no acknowledged row is missing, and the cluster has healed. It also needs cc and /dev/net/tun, and for MySQL mysqlbinlog.
+# 0 if no acknowledged row is missing, and the cluster has healed. It also needs cc and /dev/net/tun.
 #
 #   plain          the clients have a socket timeout
 #   query-timeout  on MariaDB, the clients call setQueryTimeout with one second

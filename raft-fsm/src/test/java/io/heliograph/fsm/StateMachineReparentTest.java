@@ -1,7 +1,5 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.LossOutcome;
-
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.ClusterSettings;
@@ -15,6 +13,7 @@ import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.LossFinding;
+import io.heliograph.command.LossOutcome;
 import io.heliograph.command.MeasuredLoss;
 import io.heliograph.command.Monitoring;
 import io.heliograph.command.Placement;
@@ -467,7 +466,14 @@ class StateMachineReparentTest {
         begin(true);
         LossOutcome lost = new LossOutcome.Lost(7);
         m.done(new PromoteMaster(
-                reparent().id(), Machine.publish("orders", "db2:3306"), cluster().roles(), false, List.of(), 0, null, lost));
+                reparent().id(),
+                Machine.publish("orders", "db2:3306"),
+                cluster().roles(),
+                false,
+                List.of(),
+                0,
+                null,
+                lost));
         advance(Phase.REPOINTING, new Step(1400, Step.Type.PROMOTED, ""));
         assertThat(history().get(history().size() - 1).outcome()).isEqualTo(lost);
     }

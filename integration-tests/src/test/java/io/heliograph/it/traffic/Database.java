@@ -7,7 +7,6 @@ import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.it.servers.MySqlServer.Release;
 import io.heliograph.it.servers.RealServer;
 import io.heliograph.it.servers.RebuildHooks;
-import io.heliograph.it.servers.ServerBinaries;
 import io.heliograph.it.traffic.DataCentre.Row;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -180,9 +179,6 @@ abstract sealed class Database {
 
     abstract List<String> dumpCommand();
 
-    /** Returns a binary log file as text, with the values of its rows. */
-    abstract String decode(Path binaryLog);
-
     /** Waits until the server has applied this {@link #executed} GTID set of another one. */
     void awaitApplied(String gtids) {
         Awaitility.await(address() + " to apply " + gtids)
@@ -269,12 +265,6 @@ abstract sealed class Database {
         @Override
         List<String> dumpCommand() {
             return List.of("mariadb-dump", "--no-defaults", "--master-data=2");
-        }
-
-        @Override
-        String decode(Path binaryLog) {
-            return Commands.run(
-                    List.of("mariadb-binlog", "--no-defaults", "--skip-gtid-strict-mode", "-v", binaryLog.toString()));
         }
 
         @Override
@@ -397,12 +387,6 @@ abstract sealed class Database {
         @Override
         List<String> dumpCommand() {
             return List.of(MySqlServer.dumpProgram().toString(), "--no-defaults", "--source-data=2");
-        }
-
-        @Override
-        String decode(Path binaryLog) {
-            return Commands.run(
-                    List.of(ServerBinaries.mysqlbinlog().toString(), "--no-defaults", "-v", binaryLog.toString()));
         }
 
         /** At MariaDB's rate, the replicas fall behind on a busy machine, and switchovers are refused. */

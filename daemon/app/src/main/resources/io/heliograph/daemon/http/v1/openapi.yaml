@@ -223,7 +223,7 @@ paths:
     parameters: [{ $ref: "#/components/parameters/alias" }]
     put:
       operationId: publish
-      summary: Publish the master of a cluster; changes no database
+      summary: Publish the master of a cluster; promotes no server
       description: >-
         The nodes first probe a monitored server: 409 if it is read-only, if a majority of them cannot reach it, or if it lacks the
         master's transactions. They keep probing for 3.5 s before they refuse. A server that they cannot judge is published with a

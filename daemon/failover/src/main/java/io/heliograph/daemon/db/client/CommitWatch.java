@@ -136,7 +136,7 @@ final class CommitWatch {
     }
 
     private synchronized void ended(CompletableFuture<ServerSession> login, long begin, @Nullable Throwable failure) {
-        if (!login.equals(session)) {
+        if (login != session) {
             return;
         } else if (failure == null && !isWithin(DEMAND_TTL, begin) && isWithin(DEMAND_TTL, demandedNanos)) {
             run(login);

@@ -306,6 +306,8 @@ final class Fencing {
         do {
             clients = ServerSession.ids(via.run(
                     "select id from information_schema.processlist where id <> connection_id()"
+                            // each statement of the fence passes through the state "Commit"
+                            + " and not id <=> is_used_lock('" + AdminSession.LOCK + "')"
                             + " and command not in ('Binlog Dump', 'Binlog Dump GTID', 'clone', 'Daemon', 'Killed')"
                             + " and (user not in ('system user', 'event_scheduler', substring_index(user(), '@', 1))"
                             // includes a no-op transaction of this node that timed out

@@ -1,5 +1,7 @@
 package io.heliograph.daemon.ha.control;
 
+import org.jspecify.annotations.Nullable;
+
 import io.heliograph.daemon.db.Inspection;
 import io.heliograph.daemon.db.Measure;
 import io.heliograph.daemon.db.ServerStatus;
@@ -44,6 +46,9 @@ final class BlockedCommits {
     /** Commits wait, none has got its ACK, and no replica has received anything. */
     private Streak standstill = new Streak();
 
+    /** The master at the previous probe. The standstill of one master says nothing about the next. */
+    private @Nullable HostPort watched;
+
     /** Whether the master has been seen to send a large transaction. Its end can still be on its way. */
     private boolean mayBeSending;
 
@@ -73,9 +78,11 @@ final class BlockedCommits {
             context.emit(new Effect.WatchCommits(server, status));
         }
         boolean isWaiting = isManaged
+                && server.equals(watched)
                 && status.waitingCommits() > 0
                 && status.isSameRun(before)
                 && status.commitsWithAck() == before.commitsWithAck();
+        watched = server;
         standstill.observe(probe, isWaiting);
         mayBeSending &= isWaiting && status.semiSyncClients() > 0;
         hasRequestedAck &= isWaiting;

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Notices that ACKs are to come from another data centre, but that the master's neighbours send them. No decision
- * depends on this class.
+ * Notices that ACKs are to come from another data centre, but that the master's neighbours send them. A cluster with
+ * too few distant servers has nothing to fall back from; its readiness warns. No decision depends on this class.
  */
 public final class NeighbourAcks {
 
@@ -25,8 +25,12 @@ public final class NeighbourAcks {
     /** Call for each periodic probe; {@code probes} includes it. */
     public void observe(RegisteredCluster cluster, Sample<?> probe, Supplier<ClusterView> probes) {
         HostPort master = cluster.master().address();
+        long distant = cluster.servers().stream()
+                .filter(server -> !AckSenders.isExcludedNeighbour(cluster, master, server))
+                .count();
         neighbours = cluster.roles().semiSyncSet().stream()
                 .filter(server -> AckSenders.isExcludedNeighbour(cluster, master, server)
+                        && distant >= cluster.policy().ackWait().requiredAcks()
                         && !cluster.isReparenting()
                         && probes.get().get(server).isConnected())
                 .toList();

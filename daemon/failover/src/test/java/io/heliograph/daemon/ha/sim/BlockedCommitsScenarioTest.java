@@ -68,6 +68,23 @@ class BlockedCommitsScenarioTest extends Scenario {
         assertThat(db1.hasAcknowledgedAlone).isFalse();
     }
 
+    @Test
+    void when_the_master_changes_then_the_ten_seconds_begin_again() {
+        start(Setup.semiSync(MYSQL, 2).strict());
+        db2.setReceiveLag(60_000);
+        sim.run(9_000);
+        Runnable mend = sim.network.cut(List.of(Network.host(db2)), List.of(2));
+        db1.kill();
+        sim.expect("commits wait on db2", 30_000, () -> db2.waitingCommits() > 0);
+        long clients = db2.clientGeneration();
+
+        mend.run();
+        cutNodesFromEachOther();
+
+        sim.expectAlways("no client is disconnected", 9_000, () -> db2.clientGeneration() == clients);
+        sim.expect("they are disconnected", 5_000, () -> db2.clientGeneration() > clients);
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void when_a_large_transaction_is_in_transit_then_no_client_is_disconnected(boolean doNodesReachReplicas) {

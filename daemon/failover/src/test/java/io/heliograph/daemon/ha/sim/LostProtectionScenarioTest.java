@@ -85,6 +85,14 @@ class LostProtectionScenarioTest extends Scenario {
     }
 
     @Test
+    void when_no_server_is_distant_then_only_the_readiness_warns() {
+        start(Setup.semiSync(MARIADB, 2).dataCentre(2, 0).acksFromOtherDataCentre());
+
+        sim.expectAlways("no condition", 10_000, () -> !sim.status().has(Condition.NEIGHBOUR_ACKS));
+        assertThat(sim.status().readiness().toString()).contains("whole data centre");
+    }
+
+    @Test
     void when_a_switchover_turns_a_sender_of_acks_into_a_neighbour_then_nothing_is_critical() {
         start(Setup.semiSync(MARIADB, 4)
                 .dataCentre(2, 1)

@@ -33,8 +33,6 @@ public sealed interface LossOutcome {
         MISLEADING_GTIDS,
         /** The old master has further commits, and nothing shows whether applications saw them succeed. */
         UNCHECKED_COMMITS,
-        /** The old master has returned without further commits, but its restart can have removed some. */
-        RESTARTED,
         /** The failover ran below {@link #LEVEL}, and its timeline reports a possible loss, or has been dropped. */
         NOT_RECORDED
     }
@@ -53,7 +51,7 @@ public sealed interface LossOutcome {
         } else if (equals(new Unknown(Cause.MISLEADING_GTIDS))) {
             return this;
         } else if (measured.count() == 0) {
-            return this instanceof Kept ? this : measured.isExact() ? new Kept(false) : new Unknown(Cause.RESTARTED);
+            return this instanceof Kept || !measured.isExact() ? this : new Kept(false);
         }
         return measured.finding() == LossFinding.NOT_ACKNOWLEDGED
                 ? new Kept(false)

@@ -32,6 +32,8 @@ final class Measures {
                             Measure.PERSISTED_FENCE.key(),
                             FENCE_MARK);
 
+    private static final String END_WATCH = "kill coalesce(is_used_lock(" + CommitWatch.LOCK + "), 0)";
+
     private Measures() {}
 
     /** Carries out {@link Operation.PersistFence}. One statement, so that the setting is never without its mark. */
@@ -64,7 +66,10 @@ final class Measures {
     /** The status shows the measure for as long as it has an effect, so that any node completes an interrupted lift. */
     static List<String> statementsToLift(Measure measure, ServerStatus status) {
         return switch (measure) {
-            case COMMIT_WATCH -> List.of("kill coalesce(is_used_lock(" + CommitWatch.LOCK + "), 0)");
+                // a fenced master has kept its semi-sync as the commit block
+            case COMMIT_WATCH -> status.isWritable() || !status.sources().isEmpty()
+                    ? List.of(END_WATCH)
+                    : List.of("set global rpl_semi_sync_master_enabled = 0", END_WATCH);
             case LOGIN_GATE -> List.of(InitConnect.GATE.remove());
             case REPLICA_BAR -> List.of(InitConnect.BAR.remove());
             case COMMIT_BLOCK -> List.of(

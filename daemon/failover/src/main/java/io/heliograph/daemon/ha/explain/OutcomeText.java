@@ -30,7 +30,6 @@ public final class OutcomeText {
             case MISLEADING_GTIDS -> "the new master can lack writes although it has their GTIDs";
             case UNCHECKED_COMMITS -> old
                     + " has further commits, and nothing shows whether applications saw them succeed";
-            case RESTARTED -> "the restart of " + old + " can have removed commits";
             case NOT_RECORDED -> "the failover ran before all nodes were upgraded; read its timeline";
         };
     }

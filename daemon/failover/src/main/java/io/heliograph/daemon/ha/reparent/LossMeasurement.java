@@ -1,5 +1,7 @@
 package io.heliograph.daemon.ha.reparent;
 
+import java.util.stream.Stream;
+
 import io.heliograph.command.Command;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.LossFinding;
@@ -152,6 +154,22 @@ public final class LossMeasurement {
         return recorded == null ? found : Collections.max(List.of(found, recorded.finding()));
     }
 
+    /**
+     * Whether any of these commits has ended on a master that another tool has replaced: a probe saw it while none
+     * waited, or a replica has acknowledged it.
+     */
+    private static boolean hasCompleted(GtidSet lost, ServerStatus lastWritable, ClusterView probes) {
+        return Stream.concat(
+                        Stream.of(lastWritable)
+                                .filter(status -> !status.id().isEmpty() && status.waitingCommits() == 0)
+                                .map(ServerStatus::executed),
+                        probes.results()
+                                .map(ProbeResult::server)
+                                .filter(status -> !status.sources().isEmpty() && status.maySendAcks())
+                                .map(ServerStatus::executed))
+                .anyMatch(seen -> !seen.intersection(lost).isEmpty());
+    }
+
     private static boolean hadStopped(MasterChange failover) {
         return failover.outcomeAtPromotion() instanceof LossOutcome.Kept kept && kept.hadStopped();
     }
@@ -188,7 +206,13 @@ public final class LossMeasurement {
                         GtidSet.parse(beforeFailover.map(KnownServer::position).orElse("")))
                 .union(reused);
         MeasuredLoss recorded = failover.loss();
-        if (recorded != null && recorded.count() >= lost.size()) {
+        // no application is told of a commit that a fence blocks
+        boolean isComplete = recorded != null
+                && recorded.count() > 0
+                && recorded.finding() == LossFinding.POSSIBLY_ACKNOWLEDGED
+                && old.flavor().canBypassReadOnly()
+                && old.fencingAcks() > 0;
+        if (recorded != null && (isComplete || recorded.count() >= lost.size())) {
             return asPossiblyAcknowledged(recorded, millis)
                     .filter(loss -> cluster.roles().of(failover.from()).hasUnreviewedLoss())
                     .map(loss -> new Command.RecordLoss(
@@ -212,7 +236,9 @@ public final class LossMeasurement {
                         lost.toString(),
                         lost.size(),
                         isExact && reused.isEmpty(),
-                        findingOf(failover, cluster, old),
+                        failover.kind() != MasterChange.Kind.FAILOVER && hasCompleted(lost, lastWritable, probes)
+                                ? LossFinding.POSSIBLY_ACKNOWLEDGED
+                                : findingOf(failover, cluster, old),
                         recorded == null ? "" : recorded.saved(),
                         millis)));
     }

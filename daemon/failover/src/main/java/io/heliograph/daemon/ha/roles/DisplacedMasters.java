@@ -58,10 +58,12 @@ final class DisplacedMasters {
     }
 
     private boolean isFenceDue(HostPort server) {
-        return !server.equals(master)
-                && round.hasWritableMaster()
-                && round.at(server).writable()
-                && !isFollowed(server);
+        return isAbandoned(server) && round.at(server).writable();
+    }
+
+    /** Whether the cluster has evidently moved on without this server. */
+    boolean isAbandoned(HostPort server) {
+        return !server.equals(master) && round.hasWritableMaster() && !isFollowed(server);
     }
 
     /** The server's own count includes the replicas that the nodes do not monitor, or do not reach. */

@@ -80,8 +80,12 @@ final class ReplacedMasters {
                         last == null || last.isFailover() || !last.from().equals(server));
     }
 
+    /** Includes a displaced master that the operator has made read-only. */
     private boolean isFenced(HostPort server) {
-        return (state.of(server).isReplaced() || state.of(server).displacement() == ServerState.Displacement.FENCED)
+        ServerState old = state.of(server);
+        return (old.isReplaced()
+                        || old.displacement() == ServerState.Displacement.FENCED
+                        || (old.isDisplaced() && new DisplacedMasters(round).isAbandoned(server)))
                 && !round.at(server).writable();
     }
 

@@ -168,6 +168,51 @@ class LossOutcomeScenarioTest extends Scenario {
         expectAlarmUntilAcknowledged();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_replica_acknowledges_writes_that_the_published_master_lacks_then_they_are_lost(String version) {
+        start(Setup.semiSync(version, 3));
+        sim.operator.promoteByHand(db2, false);
+        sim.run(2_000);
+        heliograph("publish orders db2:3306");
+        sim.run(2_000);
+
+        last.stopReceiver();
+        expectMeasurement();
+
+        assertThat(change().outcome()).isInstanceOf(LossOutcome.Lost.class);
+        assertThat(sim.runUntil(() -> sim.status().has(Condition.LOST_WRITES), 5_000)).isTrue();
+    }
+
+    @Test
+    void when_a_published_change_leaves_nothing_behind_then_no_other_cause_is_made_up() {
+        start(Setup.semiSync(MARIADB, 3));
+        db1.beginReadOnly();
+        sim.run(2_000);
+        sim.operator.promoteByHand(db2, true);
+        heliograph("publish orders db2:3306");
+
+        expectMeasurement();
+
+        assertThat(change().outcome())
+                .isIn(new LossOutcome.Kept(false), new LossOutcome.Unknown(LossOutcome.Cause.OTHER_TOOL));
+    }
+
+    @Test
+    void when_a_fence_blocks_further_commits_then_the_loss_does_not_grow() {
+        start(Setup.asynchronous(MARIADB, 2));
+        sim.operator.promoteByHand(db2, true);
+        sim.run(500);
+        heliograph("publish orders db2:3306");
+        expectMeasurement();
+        LossOutcome measured = change().outcome();
+
+        db1.writeAsAdmin(acknowledged -> {});
+        sim.run(30_000);
+
+        assertThat(measured).isInstanceOf(LossOutcome.Lost.class).isEqualTo(change().outcome());
+    }
+
     @Test
     void when_the_group_is_at_the_first_format_level_then_the_timeline_gives_the_outcome() {
         Setup setup = Setup.semiSync(MARIADB, 3);

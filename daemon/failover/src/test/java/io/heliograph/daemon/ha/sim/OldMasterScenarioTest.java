@@ -72,6 +72,21 @@ class OldMasterScenarioTest extends Scenario {
         assertThat(Measure.of(db1.status())).doesNotContain(Measure.PERSISTED_FENCE, Measure.COMMIT_BLOCK);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_the_operator_has_made_the_old_master_read_only_then_its_fence_is_completed(String version) {
+        start(Setup.asynchronous(version, 3));
+        db1.beginReadOnly();
+        sim.run(2_000);
+
+        publishByHand(true);
+
+        Measure expected = version.equals(MARIADB) ? Measure.COMMIT_BLOCK : Measure.PERSISTED_FENCE;
+        sim.expect("the measure", 10_000, () -> expected.isOn(db1.status()));
+        heliograph("publish orders db1:3306");
+        sim.expectAlways("the operator's read_only stays", 2_000, () -> !db1.isWritable());
+    }
+
     @Test
     void when_a_later_failover_finds_the_old_master_down_then_it_still_does_not_rejoin() {
         start(Setup.semiSync(MARIADB, 4));

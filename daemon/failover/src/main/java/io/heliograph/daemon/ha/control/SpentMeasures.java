@@ -1,5 +1,7 @@
 package io.heliograph.daemon.ha.control;
 
+import java.util.Optional;
+
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.Inspection;
@@ -32,12 +34,21 @@ final class SpentMeasures {
 
     /** Call for each successful periodic probe. */
     void onProbe(RegisteredCluster cluster, HostPort server, ServerStatus status) {
-        if (context.isLeader() && !cluster.isChangingMaster() && !busy.contains(server)) {
-            Measure.of(status).stream()
-                    .filter(measure -> isSpent(measure, cluster, server, status))
-                    .findFirst()
-                    .ifPresent(measure -> lift(server, measure));
+        if (context.isLeader() && firstSpent(cluster, server, status).isPresent() && busy.add(server)) {
+            // a deposed leader, or one that still replays its log, does not know the cause of a newer measure
+            context.call(new Call.Barrier(), isCurrent -> context.state()
+                    .clusters()
+                    .get(alias)
+                    .filter(unused -> isCurrent.value())
+                    .flatMap(current -> firstSpent(current, server, status))
+                    .ifPresentOrElse(measure -> lift(server, measure), () -> busy.remove(server)));
         }
+    }
+
+    private static Optional<Measure> firstSpent(RegisteredCluster cluster, HostPort server, ServerStatus status) {
+        return Measure.of(status).stream()
+                .filter(measure -> !cluster.isChangingMaster() && isSpent(measure, cluster, server, status))
+                .findFirst();
     }
 
     private static boolean isSpent(Measure measure, RegisteredCluster cluster, HostPort server, ServerStatus status) {
@@ -63,7 +74,6 @@ final class SpentMeasures {
     }
 
     private void lift(HostPort server, Measure measure) {
-        busy.add(server);
         context.call(new Call.Inspect<>(alias, server, new Inspection.Lift(measure)), result -> {
             busy.remove(server);
             if (result.value().state() != Outcome.State.ERROR) {

@@ -191,6 +191,21 @@ class BlockedCommitsScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_leader_does_not_yet_know_of_a_vanished_replica_then_it_leaves_the_bar() {
+        start(Setup.semiSync(MARIADB, 3));
+        SimNode old = sim.leader();
+        old.freeze();
+        last.powerOff();
+        db1.killDumpThread(last);
+        sim.expect("the bar", 90_000, () -> db1.bars(last));
+        sim.network.cut(List.of(0), List.of(1, 2));
+
+        old.thaw();
+
+        sim.expectAlways("the bar", 5_000, () -> db1.bars(last));
+    }
+
+    @Test
     void when_the_operator_replaces_init_connect_then_the_bar_returns() {
         startWithBarredReplica(MYSQL);
 

@@ -231,7 +231,9 @@ class MariaDbTopologyIT {
         for (int number : new int[] {2, 3}) {
             CliResult forced = cli("publish", "orders", address(number), "--force");
             assertThat(forced.exitCode()).as(forced.toString()).isZero();
-            assertThat(forced.stdout()).contains("mysql/master/orders = " + address(number));
+            assertThat(forced.stdout())
+                    .startsWith("It is unknown whether writes were lost")
+                    .contains("mysql/master/orders = " + address(number));
         }
     }
 

@@ -124,6 +124,7 @@ abstract class WriteCommand extends ClientCommand {
 
     /** Prints the revision, the keys, and the resulting state of the cluster if the response has it. */
     void printWrite(JsonNode response) {
+        ClusterText.loss(response).ifPresent(this::printLine);
         ApiClient.strings(response.path("serverChanges")).forEach(this::printLine);
         printLine(summary(response));
         response.path("entries")

@@ -8,6 +8,7 @@ import io.heliograph.daemon.auth.Caller;
 import io.heliograph.daemon.group.GroupQuery;
 import io.heliograph.daemon.group.QueriesProto;
 import io.heliograph.daemon.group.QueryFormat;
+import io.heliograph.daemon.ha.explain.LossSummary;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -22,6 +23,7 @@ import io.heliograph.daemon.masters.WriteOutcome.Refused;
 import io.heliograph.daemon.masters.WriteOutcome.Unavailable;
 import io.heliograph.daemon.masters.WriteOutcome.Unknown;
 import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.raft.CommitOutcome;
@@ -72,6 +74,7 @@ public final class WriteHandler {
             long revision,
             String outcome,
             boolean changed,
+            @JsonInclude(Include.NON_NULL) @Nullable LossSummary loss,
             LazyList<Entry> entries,
             @JsonInclude(Include.NON_NULL) @Nullable LazyList<String> deleted,
             @JsonInclude(Include.NON_EMPTY) List<String> warnings,
@@ -267,12 +270,26 @@ public final class WriteHandler {
                 committed.revision().value(),
                 "committed",
                 committed.changed(),
+                loss(committed),
                 LazyList.of(committed.entries()),
                 committed.deleted().isEmpty() ? null : LazyList.of(committed.deleted()),
                 committed.warnings(),
                 committed.serverChanges(),
                 stores,
                 unreachable);
+    }
+
+    /** Null unless the write has replaced the master of a monitored cluster. */
+    private @Nullable LossSummary loss(Committed committed) {
+        ReplicatedState state = node.state();
+        return committed.heads().keySet().stream()
+                .flatMap(head -> state.clusters().ofHead(head).stream())
+                .filter(cluster -> committed.changed() && cluster.monitoring().isPresent())
+                .flatMap(cluster -> state.history().of(cluster.alias()).stream())
+                .filter(change -> change.revision().equals(committed.revision()))
+                .findFirst()
+                .map(LossSummary::of)
+                .orElse(null);
     }
 
     /** Renders an outcome other than {@link Committed}. */

@@ -1016,6 +1016,7 @@ components:
         revision: { $ref: "#/components/schemas/Revision" }
         outcome: { const: committed }
         changed: { type: boolean }
+        loss: { description: "If the write has replaced the master of a monitored cluster.", $ref: "#/components/schemas/Loss" }
         entries: { type: array, items: { $ref: "#/components/schemas/Entry" } }
         deleted: { type: array, items: { type: string } }
         delivered: { type: object, additionalProperties: { $ref: "#/components/schemas/StoreFlags" } }

@@ -1,7 +1,5 @@
 package io.heliograph.daemon.ha.control;
 
-import org.jspecify.annotations.Nullable;
-
 import io.heliograph.daemon.db.Inspection;
 import io.heliograph.daemon.db.Measure;
 import io.heliograph.daemon.db.ServerStatus;
@@ -17,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
 /**

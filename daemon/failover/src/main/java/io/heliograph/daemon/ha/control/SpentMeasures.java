@@ -1,7 +1,5 @@
 package io.heliograph.daemon.ha.control;
 
-import java.util.Optional;
-
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.ServerState;
 import io.heliograph.daemon.db.Inspection;
@@ -11,6 +9,7 @@ import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.HashSet;
+import java.util.Optional;
 import java.util.Set;
 import org.slf4j.event.Level;
 

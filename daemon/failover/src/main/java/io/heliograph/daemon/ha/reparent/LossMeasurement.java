@@ -1,7 +1,5 @@
 package io.heliograph.daemon.ha.reparent;
 
-import java.util.stream.Stream;
-
 import io.heliograph.command.Command;
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.LossFinding;
@@ -27,6 +25,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Measures what a failover has really lost, once its old master has returned and accepts no more writes. */
 public final class LossMeasurement {

@@ -181,7 +181,8 @@ class LossOutcomeScenarioTest extends Scenario {
         expectMeasurement();
 
         assertThat(change().outcome()).isInstanceOf(LossOutcome.Lost.class);
-        assertThat(sim.runUntil(() -> sim.status().has(Condition.LOST_WRITES), 5_000)).isTrue();
+        assertThat(sim.runUntil(() -> sim.status().has(Condition.LOST_WRITES), 5_000))
+                .isTrue();
     }
 
     @Test

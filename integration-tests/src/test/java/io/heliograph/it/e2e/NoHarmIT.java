@@ -372,12 +372,19 @@ class NoHarmIT {
 
     /** Each row is one transaction. */
     private void expectMeasuredLoss() {
+        eventually(() -> {
+            assertThat(failover().hasNonNull("measuredLoss")).isTrue();
+            assertThat(topology("orders").path("conditions").findValuesAsText("name"))
+                    .contains("lost-writes");
+        });
+        assertThat(failover().at("/loss/outcome").asText()).isEqualTo("lost");
+        heliograph("acknowledge orders");
         // the old master is no longer disconnecting its clients by then
-        await("the measurement")
+        await("the end of the alarm")
                 .during(Duration.ofSeconds(1))
                 .atMost(SOON)
-                .until(() -> failover().hasNonNull("measuredLoss")
-                        && !worstProblem().path("severity").asText().equals("critical"));
+                .until(() -> topology("orders").path("conditions").findValuesAsText("severity").stream()
+                        .noneMatch("critical"::equals));
         String rows = "select count(*) from numbers";
         eventually(() -> assertThat(failover().at("/measuredLoss/count").asLong())
                 .isPositive()

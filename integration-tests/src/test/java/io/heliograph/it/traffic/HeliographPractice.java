@@ -498,8 +498,12 @@ final class HeliographPractice implements Practice {
                 .join();
     }
 
+    /** The operator of an asynchronous cluster acknowledges its losses, whose size {@link Safety} checks. */
     @Override
     public boolean isSettled(DataCentre master) {
+        if (allowsDataLoss && topology(master).path("condition").asText().equals("lost-writes")) {
+            send("POST", "/v1/clusters/orders/acknowledge", "{}");
+        }
         return hooks.isDone() && centres.stream().allMatch(centre -> isSettled(topology(centre), master.database()));
     }
 

@@ -990,7 +990,7 @@ components:
         warnings: { type: array, items: { type: string } }
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
         outageIsLowerBound: { $ref: "#/components/schemas/OutageIsLowerBound" }
-        loss: { $ref: "#/components/schemas/Loss" }
+        loss: { oneOf: [{ $ref: "#/components/schemas/Loss" }, { type: "null" }] }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }
         unconfirmedCommits: { $ref: "#/components/schemas/UnconfirmedCommits" }
         timeline: { $ref: "#/components/schemas/Timeline" }
@@ -1035,7 +1035,7 @@ components:
         alias: { type: string }
         name: { $ref: "#/components/schemas/HostPort" }
         master: { $ref: "#/components/schemas/HostPort" }
-        loss: { description: "Of the last change of master.", $ref: "#/components/schemas/Loss" }
+        loss: { description: "Of the last change of master.", oneOf: [{ $ref: "#/components/schemas/Loss" }, { type: "null" }] }
         revision: { $ref: "#/components/schemas/Revision" }
         generation: { type: integer, format: int64, description: "The highest that a publish has had. Absent if none had one." }
         withdrawn: { $ref: "#/components/schemas/Withdrawn" }
@@ -1328,7 +1328,7 @@ components:
       type: object
       properties:
         master: { $ref: "#/components/schemas/HostPort" }
-        loss: { description: "Of the last change of master.", $ref: "#/components/schemas/Loss" }
+        loss: { description: "Of the last change of master.", oneOf: [{ $ref: "#/components/schemas/Loss" }, { type: "null" }] }
         health: { $ref: "#/components/schemas/Badge" }
         failover: *failoverState
         conditions: { $ref: "#/components/schemas/Conditions" }
@@ -1396,7 +1396,7 @@ components:
         errantServers: { description: "Servers with errant transactions, which could not rejoin; rebuild them.", type: array, items: { $ref: "#/components/schemas/HostPort" } }
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
         outageIsLowerBound: { $ref: "#/components/schemas/OutageIsLowerBound" }
-        loss: { $ref: "#/components/schemas/Loss" }
+        loss: { oneOf: [{ $ref: "#/components/schemas/Loss" }, { type: "null" }] }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }
         unconfirmedCommits: { $ref: "#/components/schemas/UnconfirmedCommits" }
         timeline: { $ref: "#/components/schemas/Timeline" }
@@ -1427,7 +1427,7 @@ components:
       description: >-
         What a change of master has done to acknowledged writes, by all evidence so far. It can change when the old master returns.
         Null if the master has not changed, or if the history no longer has the change.
-      type: [object, "null"]
+      type: object
       properties:
         outcome: { description: "none: no acknowledged write was lost.", enum: [none, lost, unknown] }
         atLeast: { description: "The number of lost transactions; null unless the outcome is lost.", type: [integer, "null"] }
@@ -1521,7 +1521,7 @@ components:
         unreachable: { description: "After a wait.", type: array, items: { type: string } }
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
         outageIsLowerBound: { $ref: "#/components/schemas/OutageIsLowerBound" }
-        loss: { $ref: "#/components/schemas/Loss" }
+        loss: { oneOf: [{ $ref: "#/components/schemas/Loss" }, { type: "null" }] }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }
         unconfirmedCommits: { $ref: "#/components/schemas/UnconfirmedCommits" }
         timeline: { $ref: "#/components/schemas/Timeline" }
@@ -1596,7 +1596,7 @@ components:
         unreachable: { type: array, items: { type: string } }
         outageMillis: { $ref: "#/components/schemas/OutageMillis" }
         outageIsLowerBound: { $ref: "#/components/schemas/OutageIsLowerBound" }
-        loss: { $ref: "#/components/schemas/Loss" }
+        loss: { oneOf: [{ $ref: "#/components/schemas/Loss" }, { type: "null" }] }
         dataLoss: { $ref: "#/components/schemas/DataLoss" }
         unconfirmedCommits: { $ref: "#/components/schemas/UnconfirmedCommits" }
         timeline: { $ref: "#/components/schemas/Timeline" }

@@ -61,7 +61,7 @@ public record OptionFile(List<Option> options, List<String> restartFor) {
         String prefix = (status.flavor().needsSemiSyncPlugins() ? "loose_" : "") + "rpl_semi_sync_" + sides.get(0);
         options.add(new Option(
                 prefix + "_timeout",
-                String.valueOf(Math.max(master.semiSyncTimeoutMillis(), ServerStatus.DAY_MILLIS))));
+                String.valueOf(Math.max(Measure.operatorsTimeoutMillis(master), ServerStatus.DAY_MILLIS))));
         options.add(new Option(prefix + "_wait_point", RoleSettings.WAIT_POINT));
         return new OptionFile(options, restartFor);
     }

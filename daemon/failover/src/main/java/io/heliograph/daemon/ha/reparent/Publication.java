@@ -1,5 +1,7 @@
 package io.heliograph.daemon.ha.reparent;
 
+import io.heliograph.daemon.ha.model.MasterEvidence;
+
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.LossOutcome;
 import io.heliograph.command.Reparent;
@@ -61,9 +63,19 @@ final class Publication {
                     Math.max(1, round.plan().missingTransactions().size()));
         }
         LossOutcome planned = round.plan().outcome();
+        if (planned instanceof LossOutcome.Kept && hasReleasedBefore()) {
+            planned = new LossOutcome.Kept(false);
+        }
         return planned instanceof LossOutcome.Kept && mayHaveReleasedAtShutdown()
                 ? new LossOutcome.Unknown(LossOutcome.Cause.UNCHECKED_COMMITS)
                 : planned;
+    }
+
+    /** A master that has released commits before can have done so again after its last probe. */
+    private boolean hasReleasedBefore() {
+        return round.evidence().stream()
+                .flatMap(each -> Stream.ofNullable(each.released()))
+                .anyMatch(MasterEvidence.ReleasedCommits::hasGrown);
     }
 
     /** MySQL reports success for the commits that hang when it shuts down, which looks like a crash from outside. */

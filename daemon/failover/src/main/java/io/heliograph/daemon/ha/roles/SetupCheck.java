@@ -1,5 +1,7 @@
 package io.heliograph.daemon.ha.roles;
 
+import io.heliograph.daemon.db.Measure;
+
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverPolicy.AckWait;
@@ -234,7 +236,7 @@ public final class SetupCheck {
     public FailoverPolicy policy() {
         long timeout = cluster.policy().isLossless()
                 ? cluster.policy().ackWait().timeoutMillis()
-                : Math.max(source.semiSyncTimeoutMillis(), ServerStatus.DAY_MILLIS);
+                : Math.max(Measure.operatorsTimeoutMillis(source), ServerStatus.DAY_MILLIS);
         return next.policy().withAckWait(isAsynchronous() ? AckWait.NONE : new AckWait(requiredAcks(), timeout));
     }
 

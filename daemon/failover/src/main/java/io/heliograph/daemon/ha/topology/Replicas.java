@@ -1,5 +1,7 @@
 package io.heliograph.daemon.ha.topology;
 
+import io.heliograph.daemon.db.Measure;
+
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.RelayLog;
@@ -255,7 +257,7 @@ public final class Replicas {
                                 || view.get(server).server().isSemiSyncReplica())
                         .toList(),
                 source.requiredAcks(),
-                source.semiSyncTimeoutMillis());
+                Measure.operatorsTimeoutMillis(source));
     }
 
     public static boolean isReceiverStarted(ProbeResult replica) {

@@ -159,7 +159,7 @@ class ArchitectureTest {
                 daemon.health
             daemon.http.server: kv net fsm raft.net daemon.auth daemon.config daemon.masters daemon.text daemon.json
             daemon.http.write: kv net command fsm raft daemon.group daemon.auth daemon.config daemon.delivery
-                daemon.masters daemon.http.server daemon.json daemon.condition daemon.health
+                daemon.ha.explain daemon.masters daemon.http.server daemon.json daemon.condition daemon.health
             daemon.http.v1: kv net command fsm raft daemon.group daemon.auth daemon.config daemon.delivery
                 daemon.masters daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology daemon.ha.plan
                 daemon.ha.rebuild daemon.ha.roles daemon.ha.status daemon.ha.runtime daemon.notify

@@ -122,7 +122,13 @@ class InitializedNodeTest {
 
         assertThat(done("cluster add shop 127.0.0.34:3306")).contains("unchanged", "master of shop: 127.0.0.35:3306");
 
-        run("cluster show shop").expectDone("master 127.0.0.35:3306", "monitoring: off", "automatic failover: off");
+        run("cluster show shop")
+                .expectDone(
+                        "last change of master: It is unknown whether writes were lost, because Heliograph did not"
+                                + " promote the new master.",
+                        "master 127.0.0.35:3306",
+                        "monitoring: off",
+                        "automatic failover: off");
         assertThat(done("history shop")).contains("published");
     }
 

@@ -205,13 +205,7 @@ public final class LossMeasurement {
                         GtidSet.parse(beforeFailover.map(KnownServer::position).orElse("")))
                 .union(reused);
         MeasuredLoss recorded = failover.loss();
-        // no application is told of a commit that a fence blocks
-        boolean isComplete = recorded != null
-                && recorded.count() > 0
-                && recorded.finding() == LossFinding.POSSIBLY_ACKNOWLEDGED
-                && old.flavor().canBypassReadOnly()
-                && old.fencingAcks() > 0;
-        if (recorded != null && (isComplete || recorded.count() >= lost.size())) {
+        if (recorded != null && recorded.count() >= lost.size()) {
             return asPossiblyAcknowledged(recorded, millis)
                     .filter(loss -> cluster.roles().of(failover.from()).hasUnreviewedLoss())
                     .map(loss -> new Command.RecordLoss(

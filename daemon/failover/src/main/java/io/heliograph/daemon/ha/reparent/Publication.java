@@ -1,7 +1,5 @@
 package io.heliograph.daemon.ha.reparent;
 
-import io.heliograph.daemon.ha.model.MasterEvidence;
-
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.LossOutcome;
 import io.heliograph.command.Reparent;
@@ -12,6 +10,7 @@ import io.heliograph.command.ServerState;
 import io.heliograph.command.ServerState.NoLossProof;
 import io.heliograph.command.ServerState.Replacement;
 import io.heliograph.command.Verdict;
+import io.heliograph.daemon.ha.model.MasterEvidence;
 import io.heliograph.daemon.ha.model.ProbeResult;
 import io.heliograph.daemon.ha.plan.Situation;
 import io.heliograph.daemon.ha.rebuild.AutoRebuild;

@@ -1,11 +1,10 @@
 package io.heliograph.daemon.ha.roles;
 
-import io.heliograph.daemon.db.Measure;
-
 import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FailoverPolicy.AckWait;
 import io.heliograph.command.Monitoring;
+import io.heliograph.daemon.db.Measure;
 import io.heliograph.daemon.db.Operation;
 import io.heliograph.daemon.db.Prerequisite.Use;
 import io.heliograph.daemon.db.RoleSettings;

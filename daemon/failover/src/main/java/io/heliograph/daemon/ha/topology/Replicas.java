@@ -1,7 +1,5 @@
 package io.heliograph.daemon.ha.topology;
 
-import io.heliograph.daemon.db.Measure;
-
 import io.heliograph.command.KnownServer;
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.RelayLog;
@@ -12,6 +10,7 @@ import io.heliograph.command.SemiSync;
 import io.heliograph.command.ServerState;
 import io.heliograph.command.Step;
 import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.daemon.db.Measure;
 import io.heliograph.daemon.db.Outcome;
 import io.heliograph.daemon.db.ServerStatus;
 import io.heliograph.daemon.ha.explain.Advice;

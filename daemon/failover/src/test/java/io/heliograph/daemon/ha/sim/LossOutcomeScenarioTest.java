@@ -200,21 +200,6 @@ class LossOutcomeScenarioTest extends Scenario {
     }
 
     @Test
-    void when_a_fence_blocks_further_commits_then_the_loss_does_not_grow() {
-        start(Setup.asynchronous(MARIADB, 2));
-        sim.operator.promoteByHand(db2, true);
-        sim.run(500);
-        heliograph("publish orders db2:3306");
-        expectMeasurement();
-        LossOutcome measured = change().outcome();
-
-        db1.writeAsAdmin(acknowledged -> {});
-        sim.run(30_000);
-
-        assertThat(measured).isInstanceOf(LossOutcome.Lost.class).isEqualTo(change().outcome());
-    }
-
-    @Test
     void when_the_group_is_at_the_first_format_level_then_the_timeline_gives_the_outcome() {
         Setup setup = Setup.semiSync(MARIADB, 3);
         setup.staysAtFirstLevel = true;

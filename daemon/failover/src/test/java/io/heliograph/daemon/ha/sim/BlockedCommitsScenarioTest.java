@@ -73,12 +73,12 @@ class BlockedCommitsScenarioTest extends Scenario {
         start(Setup.semiSync(MYSQL, 2).strict());
         db2.setReceiveLag(60_000);
         sim.run(9_000);
-        Runnable mend = sim.network.cut(List.of(Network.host(db2)), List.of(2));
+        Runnable heal = sim.network.cut(List.of(Network.host(db2)), List.of(2));
         db1.kill();
         sim.expect("commits wait on db2", 30_000, () -> db2.waitingCommits() > 0);
         long clients = db2.clientGeneration();
 
-        mend.run();
+        heal.run();
         cutNodesFromEachOther();
 
         sim.expectAlways("no client is disconnected", 9_000, () -> db2.clientGeneration() == clients);

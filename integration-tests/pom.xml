@@ -126,9 +126,9 @@
               <testIncludes>
                 <testInclude>io/heliograph/it/**/*.java</testInclude>
                 <testInclude>io/heliograph/testing/*.java</testInclude>
-                <testInclude>io/heliograph/daemon/ha/sim/SimExecution.java</testInclude>
-                <testInclude>io/heliograph/daemon/ha/sim/SimServer.java</testInclude>
-                <testInclude>io/heliograph/daemon/ha/sim/SimServers.java</testInclude>
+                <testInclude>io/heliograph/failover/sim/SimExecution.java</testInclude>
+                <testInclude>io/heliograph/failover/sim/SimServer.java</testInclude>
+                <testInclude>io/heliograph/failover/sim/SimServers.java</testInclude>
               </testIncludes>
             </configuration>
           </execution>

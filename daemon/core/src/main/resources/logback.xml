@@ -1,7 +1,7 @@
 <configuration>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
-    <encoder class="io.heliograph.daemon.log.LineEncoder"/>
+    <encoder class="io.heliograph.core.log.LineEncoder"/>
   </appender>
   <!-- these libraries log every lost connection; our own classes log the relevant ones -->
   <logger name="io.atomix" level="off"/>

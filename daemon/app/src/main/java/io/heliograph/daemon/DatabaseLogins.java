@@ -1,14 +1,14 @@
 package io.heliograph.daemon;
 
 import io.heliograph.command.Monitoring;
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.config.Configuration.ClusterLogins;
-import io.heliograph.daemon.config.Configuration.DatabaseLoginFiles;
-import io.heliograph.daemon.config.Configuration.UserLogin;
-import io.heliograph.daemon.db.client.DatabaseLogin;
-import io.heliograph.daemon.db.client.ReplicationLogin;
-import io.heliograph.daemon.ha.runtime.Doctor;
-import io.heliograph.daemon.ha.runtime.NamedServers;
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.config.Configuration.ClusterLogins;
+import io.heliograph.core.config.Configuration.DatabaseLoginFiles;
+import io.heliograph.core.config.Configuration.UserLogin;
+import io.heliograph.failover.db.client.DatabaseLogin;
+import io.heliograph.failover.db.client.ReplicationLogin;
+import io.heliograph.failover.runtime.Doctor;
+import io.heliograph.failover.runtime.NamedServers;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.net.ChangedFiles;

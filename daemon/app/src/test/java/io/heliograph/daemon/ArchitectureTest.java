@@ -26,9 +26,9 @@ import com.tngtech.archunit.lang.ArchRule;
 import com.tngtech.archunit.lang.syntax.elements.GivenClassesConjunction;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
-import io.heliograph.daemon.db.Flavor;
 import io.heliograph.daemon.http.server.Json;
 import io.heliograph.daemon.node.ProcessFailStop;
+import io.heliograph.failover.db.Flavor;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,7 +55,7 @@ class ArchitectureTest {
 
     private static final String ROOT = "io.heliograph.";
     private static final String DAEMON = ROOT + "daemon";
-    private static final String HA = DAEMON + ".ha";
+    private static final String FAILOVER = ROOT + "failover";
 
     /** The packages of the controller that decide, lowest first. */
     private static final List<String> RULES =
@@ -105,74 +105,74 @@ class ArchitectureTest {
             raft.atomix.membership: raft raft.net raft.atomix.log
             raft.atomix.snapshot: raft raft.atomix.log raft.atomix.membership
             raft.atomix.server: raft raft.net raft.atomix.log raft.atomix.membership raft.atomix.snapshot
-            daemon.group: format raft
-            daemon.auth: command fsm
-            daemon.config: kv kv.consul kv.etcd kv.jdbc kv.kubernetes kv.zookeeper net command raft raft.net daemon.auth
-                daemon.layout daemon.text
-            daemon.layout: kv net command
-            daemon.delivery: kv net command fsm raft daemon.group daemon.layout daemon.condition
-            daemon.stores: kv kv.consul kv.etcd kv.jdbc kv.kubernetes kv.zookeeper daemon.config daemon.layout
-                daemon.delivery daemon.text
-            daemon.node: kv net command fsm raft raft.net raft.atomix daemon.config daemon.delivery daemon.stores
-                daemon.metrics daemon.condition
-            daemon.masters: kv net command fsm raft daemon.group daemon.condition
-            daemon.db: kv net command
-            daemon.db.client: kv net daemon.db
-            daemon.condition: command net
-            daemon.ha.model: net command fsm daemon.db daemon.condition
-            daemon.ha.explain: kv net command fsm daemon.db daemon.ha.model daemon.condition
-            daemon.ha.topology: net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.condition
-            daemon.ha.detect: net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology
-                daemon.condition
-            daemon.ha.plan: net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology
-                daemon.condition
-            daemon.ha.rebuild: net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology
-                daemon.ha.plan
-            daemon.ha.roles: kv net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology
-                daemon.ha.plan daemon.ha.rebuild
-            daemon.ha.reparent: kv net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology
-                daemon.ha.plan daemon.ha.rebuild daemon.ha.roles
-            daemon.ha.status: net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology
-                daemon.ha.detect daemon.ha.plan daemon.ha.rebuild daemon.ha.roles daemon.condition daemon.ha.reparent
-            daemon.ha.control: kv net command fsm daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology
-                daemon.ha.detect daemon.ha.plan daemon.ha.rebuild daemon.ha.roles daemon.ha.reparent daemon.ha.status
-                daemon.condition
-            daemon.ha.runtime: kv net command fsm raft daemon.group daemon.masters daemon.db daemon.db.client
-                daemon.ha.model daemon.ha.explain daemon.ha.topology daemon.ha.plan daemon.ha.rebuild daemon.ha.roles
-                daemon.ha.reparent daemon.ha.status daemon.ha.control daemon.condition daemon.process daemon.text
-            daemon.admin: kv net command fsm raft daemon.group daemon.auth daemon.config daemon.masters daemon.ha.model
-                daemon.ha.detect daemon.ha.explain daemon.ha.topology daemon.ha.roles daemon.ha.runtime daemon.json
+            core.group: format raft
+            core.auth: command fsm
+            core.config: kv kv.consul kv.etcd kv.jdbc kv.kubernetes kv.zookeeper net command raft raft.net core.auth
+                core.layout core.text
+            core.layout: kv net command
+            core.delivery: kv net command fsm raft core.group core.layout core.condition
+            core.stores: kv kv.consul kv.etcd kv.jdbc kv.kubernetes kv.zookeeper core.config core.layout
+                core.delivery core.text
+            daemon.node: kv net command fsm raft raft.net raft.atomix core.config core.delivery core.stores
+                daemon.metrics core.condition
+            core.masters: kv net command fsm raft core.group core.condition
+            failover.db: kv net command
+            failover.db.client: kv net failover.db
+            core.condition: command net
+            failover.model: net command fsm failover.db core.condition
+            failover.explain: kv net command fsm failover.db failover.model core.condition
+            failover.topology: net command fsm failover.db failover.model failover.explain core.condition
+            failover.detect: net command fsm failover.db failover.model failover.explain failover.topology
+                core.condition
+            failover.plan: net command fsm failover.db failover.model failover.explain failover.topology
+                core.condition
+            failover.rebuild: net command fsm failover.db failover.model failover.explain failover.topology
+                failover.plan
+            failover.roles: kv net command fsm failover.db failover.model failover.explain failover.topology
+                failover.plan failover.rebuild
+            failover.reparent: kv net command fsm failover.db failover.model failover.explain failover.topology
+                failover.plan failover.rebuild failover.roles
+            failover.status: net command fsm failover.db failover.model failover.explain failover.topology
+                failover.detect failover.plan failover.rebuild failover.roles core.condition failover.reparent
+            failover.control: kv net command fsm failover.db failover.model failover.explain failover.topology
+                failover.detect failover.plan failover.rebuild failover.roles failover.reparent failover.status
+                core.condition
+            failover.runtime: kv net command fsm raft core.group core.masters failover.db failover.db.client
+                failover.model failover.explain failover.topology failover.plan failover.rebuild failover.roles
+                failover.reparent failover.status failover.control core.condition core.process core.text
+            daemon.admin: kv net command fsm raft core.group core.auth core.config core.masters failover.model
+                failover.detect failover.explain failover.topology failover.roles failover.runtime daemon.json
             daemon.json:
-            daemon.health: command daemon.condition daemon.config daemon.delivery daemon.group daemon.ha.explain
-                daemon.ha.model daemon.ha.runtime daemon.json fsm kv net raft
-            daemon.notify: kv net command fsm raft daemon.group daemon.config daemon.masters daemon.ha.explain
-                daemon.process daemon.text daemon.condition daemon.health
-            daemon.debug: net command fsm kv daemon.config daemon.db daemon.ha.model daemon.ha.runtime daemon.text
-                daemon.log
-            daemon.process: daemon.text
-            daemon.metrics: kv net command fsm raft daemon.config daemon.delivery daemon.ha.model daemon.text
-                daemon.condition daemon.health
-            daemon.log: daemon.config daemon.text
-            daemon.text:
-            daemon.http: daemon.auth daemon.config daemon.delivery daemon.masters daemon.ha.runtime daemon.metrics
+            daemon.health: command core.condition core.config core.delivery core.group failover.explain
+                failover.model failover.runtime daemon.json fsm kv net raft
+            daemon.notify: kv net command fsm raft core.group core.config core.masters failover.explain
+                core.process core.text core.condition daemon.health
+            daemon.debug: net command fsm kv core.config failover.db failover.model failover.runtime core.text
+                core.log
+            core.process: core.text
+            daemon.metrics: kv net command fsm raft core.config core.delivery failover.model core.text
+                core.condition daemon.health
+            core.log: core.config core.text
+            core.text:
+            daemon.http: core.auth core.config core.delivery core.masters failover.runtime daemon.metrics
                 daemon.http.server daemon.http.write daemon.http.v1 daemon.http.orchestrator daemon.admin daemon.debug
                 daemon.health
-            daemon.http.server: kv net fsm raft.net daemon.auth daemon.config daemon.masters daemon.text daemon.json
-            daemon.http.write: kv net command fsm raft daemon.group daemon.auth daemon.config daemon.delivery
-                daemon.ha.explain daemon.masters daemon.http.server daemon.json daemon.condition daemon.health
-            daemon.http.v1: kv net command fsm raft daemon.group daemon.auth daemon.config daemon.delivery
-                daemon.masters daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology daemon.ha.plan
-                daemon.ha.rebuild daemon.ha.roles daemon.ha.status daemon.ha.runtime daemon.notify
+            daemon.http.server: kv net fsm raft.net core.auth core.config core.masters core.text daemon.json
+            daemon.http.write: kv net command fsm raft core.group core.auth core.config core.delivery
+                failover.explain core.masters daemon.http.server daemon.json core.condition daemon.health
+            daemon.http.v1: kv net command fsm raft core.group core.auth core.config core.delivery
+                core.masters failover.db failover.model failover.explain failover.topology failover.plan
+                failover.rebuild failover.roles failover.status failover.runtime daemon.notify
                 daemon.metrics daemon.http.server daemon.http.write daemon.admin daemon.json daemon.debug
-                daemon.condition daemon.health
-            daemon.http.orchestrator: kv net command fsm raft daemon.group daemon.auth daemon.config daemon.masters
-                daemon.db daemon.ha.model daemon.ha.explain daemon.ha.topology daemon.text daemon.ha.plan
-                daemon.ha.runtime daemon.http.server daemon.http.write daemon.http.v1 daemon.admin daemon.condition
-            daemon.cli: kv net command raft raft.net daemon daemon.auth daemon.config daemon.delivery daemon.node
-                daemon.db daemon.db.client daemon.ha.explain daemon.text daemon.cli.client daemon.cli.terminal
+                core.condition daemon.health
+            daemon.http.orchestrator: kv net command fsm raft core.group core.auth core.config core.masters
+                failover.db failover.model failover.explain failover.topology core.text failover.plan
+                failover.runtime daemon.http.server daemon.http.write daemon.http.v1 daemon.admin core.condition
+            daemon.cli: kv net command raft raft.net daemon core.auth core.config core.delivery daemon.node
+                failover.db failover.db.client failover.explain core.text daemon.cli.client daemon.cli.terminal
                 daemon.admin daemon.http.server daemon.json
-            daemon.cli.client: net raft.net daemon.config daemon.text daemon.cli.terminal
-            daemon.cli.terminal: daemon.text
+            daemon.cli.client: net raft.net core.config core.text daemon.cli.terminal
+            daemon.cli.terminal: core.text
             """;
 
     private static JavaClasses classes = new ClassFileImporter().importClasses();
@@ -189,12 +189,12 @@ class ArchitectureTest {
     }
 
     private static GivenClassesConjunction inController(List<String> packages) {
-        return in(packages.stream().map(name -> HA + "." + name).toArray(String[]::new));
+        return in(packages.stream().map(name -> FAILOVER + "." + name).toArray(String[]::new));
     }
 
     private static List<Path> sourcesOf(List<String> packages) throws IOException {
         try (Stream<Path> files =
-                Files.walk(Path.of("../failover/src/main/java").resolve(HA.replace('.', '/')))) {
+                Files.walk(Path.of("../failover/src/main/java").resolve(FAILOVER.replace('.', '/')))) {
             return files.filter(file ->
                             packages.contains(file.getParent().getFileName().toString()))
                     .toList();
@@ -285,7 +285,7 @@ class ArchitectureTest {
 
     @Test
     void when_the_configuration_uses_an_adapter_then_only_its_settings() {
-        hold(in(DAEMON + ".config")
+        hold(in(ROOT + "core.config")
                 .should()
                 .dependOnClassesThat(resideInAnyPackage(ADAPTERS)
                         .and(not(DescribedPredicate.describe(
@@ -343,19 +343,20 @@ class ArchitectureTest {
     @Test
     void when_a_layer_of_the_controller_uses_another_then_only_a_lower_one() {
         List<String> layers = Stream.concat(
-                        Stream.of(DAEMON + ".condition", DAEMON + ".db"),
-                        CORE.stream().map(name -> HA + "." + name))
+                        Stream.of(ROOT + "core.condition", FAILOVER + ".db"),
+                        CORE.stream().map(name -> FAILOVER + "." + name))
                 .toList();
         for (int i = 0; i < layers.size(); i++) {
             hold(in(layers.get(i))
                     .should()
-                    .dependOnClassesThat(resideInAnyPackage(DAEMON + "..", ROOT + "raft..")
+                    .dependOnClassesThat(resideInAnyPackage(
+                                    DAEMON + "..", FAILOVER + "..", ROOT + "core..", ROOT + "raft..")
                             .and(not(resideInAnyPackage(layers.subList(0, i + 1).toArray(String[]::new))))));
         }
-        hold(in(DAEMON + ".db..")
+        hold(in(FAILOVER + ".db..")
                 .should()
-                .dependOnClassesThat()
-                .resideInAnyPackage(HA + "..", ROOT + "fsm..", ROOT + "raft.."));
+                .dependOnClassesThat(resideInAnyPackage(FAILOVER + "..", ROOT + "fsm..", ROOT + "raft..")
+                        .and(not(resideInAPackage(FAILOVER + ".db..")))));
     }
 
     @Test
@@ -378,7 +379,7 @@ class ArchitectureTest {
                 .haveNameMatching(".*\\.db\\.(MariaDb|MySql)Flavor"));
         hold(noClasses()
                 .that()
-                .haveNameNotMatching(".*\\.(db\\.Flavor|db\\.client\\.MySqlConnection|ha\\.runtime\\.RebuildHooks)")
+                .haveNameNotMatching(".*\\.(db\\.Flavor|db\\.client\\.MySqlConnection|runtime\\.RebuildHooks)")
                 .should()
                 .callMethod(Flavor.class, "product"));
         Pattern productTest = Pattern.compile("\\b(is|of)MariaDb\\b|\"MariaDB\"");
@@ -462,7 +463,7 @@ class ArchitectureTest {
 
     @Test
     void when_the_delivery_package_is_checked_then_it_uses_no_http_and_no_json() {
-        hold(in(DAEMON + ".delivery..")
+        hold(in(ROOT + "core.delivery..")
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage("org.eclipse.jetty..", "com.fasterxml.."));

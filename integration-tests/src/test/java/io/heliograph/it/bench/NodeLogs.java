@@ -1,6 +1,6 @@
 package io.heliograph.it.bench;
 
-import io.heliograph.daemon.condition.Condition;
+import io.heliograph.core.condition.Condition;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;

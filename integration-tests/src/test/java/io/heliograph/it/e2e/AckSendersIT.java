@@ -3,7 +3,7 @@ package io.heliograph.it.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.heliograph.daemon.ha.explain.ReadinessText;
+import io.heliograph.failover.explain.ReadinessText;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.SharedGroup;

@@ -3,12 +3,12 @@ package io.heliograph.it.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.heliograph.daemon.db.Flavor;
-import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
-import io.heliograph.daemon.db.ServerStatus.BlockedWrites.Cause;
-import io.heliograph.daemon.db.client.DatabaseLogin;
-import io.heliograph.daemon.db.client.DatabaseProbe;
-import io.heliograph.daemon.db.client.Logins;
+import io.heliograph.failover.db.Flavor;
+import io.heliograph.failover.db.ServerStatus.BlockedWrites;
+import io.heliograph.failover.db.ServerStatus.BlockedWrites.Cause;
+import io.heliograph.failover.db.client.DatabaseLogin;
+import io.heliograph.failover.db.client.DatabaseProbe;
+import io.heliograph.failover.db.client.Logins;
 import io.heliograph.it.servers.MariaDbReplicas;
 import io.heliograph.testing.Patience;
 import java.sql.Connection;

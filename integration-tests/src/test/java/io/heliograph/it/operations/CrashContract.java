@@ -3,8 +3,8 @@ package io.heliograph.it.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.RelayLog;
-import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.Operation;
+import io.heliograph.failover.db.GtidSet;
+import io.heliograph.failover.db.Operation;
 import org.junit.jupiter.api.Test;
 
 /** What servers with the prescribed options keep in a crash, and when they discard their relay logs. */

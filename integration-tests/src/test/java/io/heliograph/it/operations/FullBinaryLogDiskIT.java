@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.heliograph.daemon.db.ServerStatus.BlockedWrites;
-import io.heliograph.daemon.db.client.DatabaseLogin;
-import io.heliograph.daemon.db.client.DatabaseProbe;
-import io.heliograph.daemon.db.client.Logins;
+import io.heliograph.failover.db.ServerStatus.BlockedWrites;
+import io.heliograph.failover.db.client.DatabaseLogin;
+import io.heliograph.failover.db.client.DatabaseProbe;
+import io.heliograph.failover.db.client.Logins;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.MySqlServer;
 import io.heliograph.it.servers.SmallDisk;

@@ -1,6 +1,6 @@
 package io.heliograph.it.operations;
 
-import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.failover.db.ServerStatus;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -2,10 +2,10 @@ package io.heliograph.it.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.db.Inspection;
-import io.heliograph.daemon.db.Measure;
-import io.heliograph.daemon.db.Operation;
-import io.heliograph.daemon.db.client.DatabaseProbe;
+import io.heliograph.failover.db.Inspection;
+import io.heliograph.failover.db.Measure;
+import io.heliograph.failover.db.Operation;
+import io.heliograph.failover.db.client.DatabaseProbe;
 import io.heliograph.testing.Patience;
 import java.sql.SQLException;
 import java.util.List;

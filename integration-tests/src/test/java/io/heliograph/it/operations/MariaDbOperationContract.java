@@ -2,10 +2,10 @@ package io.heliograph.it.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.Operation;
-import io.heliograph.daemon.db.Outcome;
-import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.failover.db.GtidSet;
+import io.heliograph.failover.db.Operation;
+import io.heliograph.failover.db.Outcome;
+import io.heliograph.failover.db.client.ReplicationLogin;
 import io.heliograph.it.servers.MariaDbReplicas;
 import java.sql.Connection;
 import java.sql.SQLException;

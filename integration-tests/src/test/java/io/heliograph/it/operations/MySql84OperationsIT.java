@@ -2,7 +2,7 @@ package io.heliograph.it.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.db.client.ReplicationLogin;
+import io.heliograph.failover.db.client.ReplicationLogin;
 import io.heliograph.it.servers.MySqlServer;
 import java.sql.SQLException;
 import org.junit.jupiter.api.Tag;

@@ -2,12 +2,12 @@ package io.heliograph.it.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.Operation;
-import io.heliograph.daemon.db.Operation.Acks;
-import io.heliograph.daemon.db.Outcome;
-import io.heliograph.daemon.db.Outcome.State;
-import io.heliograph.daemon.ha.sim.SimServers;
+import io.heliograph.failover.db.GtidSet;
+import io.heliograph.failover.db.Operation;
+import io.heliograph.failover.db.Operation.Acks;
+import io.heliograph.failover.db.Outcome;
+import io.heliograph.failover.db.Outcome.State;
+import io.heliograph.failover.sim.SimServers;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.List;

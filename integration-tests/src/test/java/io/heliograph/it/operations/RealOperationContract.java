@@ -3,10 +3,10 @@ package io.heliograph.it.operations;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.Operation;
-import io.heliograph.daemon.db.Outcome.State;
-import io.heliograph.daemon.db.SourceTls;
+import io.heliograph.failover.db.GtidSet;
+import io.heliograph.failover.db.Operation;
+import io.heliograph.failover.db.Outcome.State;
+import io.heliograph.failover.db.SourceTls;
 import io.heliograph.it.daemon.TcpRelay;
 import io.heliograph.it.servers.MariaDbReplicas;
 import java.sql.Connection;

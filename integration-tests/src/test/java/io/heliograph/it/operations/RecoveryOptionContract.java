@@ -2,7 +2,7 @@ package io.heliograph.it.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.db.GtidSet;
+import io.heliograph.failover.db.GtidSet;
 import org.junit.jupiter.api.Test;
 
 /** What a crash loses with MariaDB's {@code init_rpl_role = SLAVE}, or with MySQL's {@code relay_log_recovery}. */

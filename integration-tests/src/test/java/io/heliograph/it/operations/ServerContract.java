@@ -2,12 +2,12 @@ package io.heliograph.it.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.db.GtidSet;
-import io.heliograph.daemon.db.Operation;
-import io.heliograph.daemon.db.Operation.Acks;
-import io.heliograph.daemon.db.Outcome;
-import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.sim.SimServers;
+import io.heliograph.failover.db.GtidSet;
+import io.heliograph.failover.db.Operation;
+import io.heliograph.failover.db.Operation.Acks;
+import io.heliograph.failover.db.Outcome;
+import io.heliograph.failover.db.ServerStatus;
+import io.heliograph.failover.sim.SimServers;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;

@@ -1,8 +1,8 @@
 package io.heliograph.it.operations;
 
-import io.heliograph.daemon.db.Operation;
-import io.heliograph.daemon.db.Outcome;
-import io.heliograph.daemon.db.ServerStatus;
+import io.heliograph.failover.db.Operation;
+import io.heliograph.failover.db.Outcome;
+import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.net.HostPort;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 package io.heliograph.it.operations;
 
-import io.heliograph.daemon.ha.sim.SimServer;
+import io.heliograph.failover.sim.SimServer;
 import org.junit.jupiter.api.Nested;
 
 /** The contracts about crashes, on simulated servers. */

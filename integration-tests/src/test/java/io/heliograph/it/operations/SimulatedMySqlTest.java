@@ -1,6 +1,6 @@
 package io.heliograph.it.operations;
 
-import io.heliograph.daemon.ha.sim.SimServer;
+import io.heliograph.failover.sim.SimServer;
 
 class SimulatedMySqlTest extends OperationContract {
 

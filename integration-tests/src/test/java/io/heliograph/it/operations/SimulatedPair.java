@@ -1,11 +1,11 @@
 package io.heliograph.it.operations;
 
-import io.heliograph.daemon.db.Operation;
-import io.heliograph.daemon.db.Outcome;
-import io.heliograph.daemon.db.ServerStatus;
-import io.heliograph.daemon.ha.sim.SimExecution;
-import io.heliograph.daemon.ha.sim.SimServer;
-import io.heliograph.daemon.ha.sim.SimServers;
+import io.heliograph.failover.db.Operation;
+import io.heliograph.failover.db.Outcome;
+import io.heliograph.failover.db.ServerStatus;
+import io.heliograph.failover.sim.SimExecution;
+import io.heliograph.failover.sim.SimServer;
+import io.heliograph.failover.sim.SimServers;
 import io.heliograph.net.HostPort;
 import java.util.Arrays;
 import java.util.HashMap;

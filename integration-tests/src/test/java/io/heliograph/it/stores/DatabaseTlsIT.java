@@ -3,9 +3,9 @@ package io.heliograph.it.stores;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.heliograph.daemon.db.client.DatabaseLogin;
-import io.heliograph.daemon.db.client.DatabaseProbe;
-import io.heliograph.daemon.db.client.ServerError;
+import io.heliograph.failover.db.client.DatabaseLogin;
+import io.heliograph.failover.db.client.DatabaseProbe;
+import io.heliograph.failover.db.client.ServerError;
 import io.heliograph.it.servers.Certificates;
 import io.heliograph.it.servers.MariaDbServer;
 import io.heliograph.it.servers.MySqlServer;

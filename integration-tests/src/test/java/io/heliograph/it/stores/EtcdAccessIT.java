@@ -7,7 +7,7 @@ import static io.heliograph.it.stores.WriteSets.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.heliograph.daemon.config.Configuration;
+import io.heliograph.core.config.Configuration;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 import io.heliograph.it.servers.Certificates;

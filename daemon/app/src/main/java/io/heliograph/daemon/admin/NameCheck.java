@@ -1,7 +1,7 @@
 package io.heliograph.daemon.admin;
 
-import io.heliograph.daemon.masters.Decision;
-import io.heliograph.daemon.masters.WriteOutcome;
+import io.heliograph.core.masters.Decision;
+import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.fsm.ClusterRegistry;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;

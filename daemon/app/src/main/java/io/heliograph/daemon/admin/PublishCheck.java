@@ -1,11 +1,11 @@
 package io.heliograph.daemon.admin;
 
-import io.heliograph.daemon.ha.detect.ReportedMaster;
-import io.heliograph.daemon.ha.detect.Survey;
-import io.heliograph.daemon.ha.runtime.LiveController;
-import io.heliograph.daemon.masters.Decision;
-import io.heliograph.daemon.masters.WriteOutcome;
-import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.core.masters.Decision;
+import io.heliograph.core.masters.WriteOutcome;
+import io.heliograph.core.masters.WriteService;
+import io.heliograph.failover.detect.ReportedMaster;
+import io.heliograph.failover.detect.Survey;
+import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;

@@ -2,8 +2,8 @@ package io.heliograph.daemon.admin;
 
 import io.heliograph.command.Reparent;
 import io.heliograph.command.Step;
-import io.heliograph.daemon.ha.explain.Commands;
-import io.heliograph.daemon.masters.Decision;
+import io.heliograph.core.masters.Decision;
+import io.heliograph.failover.explain.Commands;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;

@@ -1,11 +1,11 @@
 package io.heliograph.daemon.admin;
 
-import io.heliograph.daemon.group.GroupQuery;
-import io.heliograph.daemon.group.QueriesProto;
-import io.heliograph.daemon.group.QueryFormat;
-import io.heliograph.daemon.ha.detect.Survey;
-import io.heliograph.daemon.ha.detect.Survey.Answer;
-import io.heliograph.daemon.ha.runtime.LiveController;
+import io.heliograph.core.group.GroupQuery;
+import io.heliograph.core.group.QueriesProto;
+import io.heliograph.core.group.QueryFormat;
+import io.heliograph.failover.detect.Survey;
+import io.heliograph.failover.detect.Survey.Answer;
+import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.ReplicatedLog;

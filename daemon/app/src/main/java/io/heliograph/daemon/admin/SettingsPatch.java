@@ -4,10 +4,10 @@ import static java.util.Objects.requireNonNullElse;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.ClusterSettings;
+import io.heliograph.core.masters.Decision;
+import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.daemon.json.InvalidField;
 import io.heliograph.daemon.json.RequestSchema;
-import io.heliograph.daemon.masters.Decision;
-import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.heliograph.daemon.admin;
 
-import io.heliograph.daemon.auth.Role;
-import io.heliograph.daemon.auth.Tokens;
-import io.heliograph.daemon.auth.Tokens.Token;
-import io.heliograph.daemon.masters.Decision;
+import io.heliograph.core.auth.Role;
+import io.heliograph.core.auth.Tokens;
+import io.heliograph.core.auth.Tokens.Token;
+import io.heliograph.core.masters.Decision;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

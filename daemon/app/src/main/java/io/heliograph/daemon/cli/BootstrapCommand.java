@@ -1,10 +1,10 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.config.ConfigurationException;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.node.Bootstrap;
 import io.heliograph.daemon.node.StartupException;
 import java.util.List;

@@ -2,9 +2,9 @@ package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.core.config.ConfigurationException;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
-import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.net.HostPort;
 import java.nio.file.Path;
 import java.time.Duration;

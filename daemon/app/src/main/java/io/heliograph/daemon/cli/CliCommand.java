@@ -1,6 +1,7 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.core.text.SafeText;
 import io.heliograph.daemon.cli.client.CliSettings;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.Console;
@@ -9,7 +10,6 @@ import io.heliograph.daemon.cli.terminal.Progress;
 import io.heliograph.daemon.cli.terminal.StreamingJson;
 import io.heliograph.daemon.cli.terminal.Table;
 import io.heliograph.daemon.json.InvalidField;
-import io.heliograph.daemon.text.SafeText;
 import java.io.PrintWriter;
 import java.util.Locale;
 import java.util.Map;

@@ -1,12 +1,12 @@
 package io.heliograph.daemon.cli;
 
+import io.heliograph.core.config.Durations;
+import io.heliograph.core.config.HttpsFiles;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.client.ClientCredentials;
 import io.heliograph.daemon.cli.client.Endpoint;
 import io.heliograph.daemon.cli.terminal.CliEnvironment;
 import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.config.Durations;
-import io.heliograph.daemon.config.HttpsFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;

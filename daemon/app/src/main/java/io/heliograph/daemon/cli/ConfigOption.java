@@ -1,8 +1,8 @@
 package io.heliograph.daemon.cli;
 
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.config.ConfigurationException;
-import io.heliograph.daemon.config.ConfigurationLoader;
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.config.ConfigurationException;
+import io.heliograph.core.config.ConfigurationLoader;
 import java.nio.file.Path;
 import picocli.CommandLine.Option;
 

@@ -2,10 +2,10 @@ package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import io.heliograph.core.config.ConfigurationException;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Table;
-import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.net.HostPort;
 import java.util.Collections;
 import java.util.List;

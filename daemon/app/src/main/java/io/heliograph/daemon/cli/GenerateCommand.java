@@ -1,11 +1,11 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.core.config.ConfigurationException;
+import io.heliograph.core.text.SafeText;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
-import io.heliograph.daemon.config.ConfigurationException;
-import io.heliograph.daemon.text.SafeText;
 import io.heliograph.kv.SecretFile;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,17 +1,17 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.heliograph.daemon.auth.Tokens;
+import io.heliograph.core.auth.Tokens;
+import io.heliograph.core.config.ConfigurationException;
+import io.heliograph.core.config.HttpsFiles;
+import io.heliograph.core.config.OrchestratorImport;
+import io.heliograph.core.config.SecretFileWriter;
+import io.heliograph.core.config.TokensFile;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.client.ClientCredentials;
 import io.heliograph.daemon.cli.client.Endpoint;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
-import io.heliograph.daemon.config.ConfigurationException;
-import io.heliograph.daemon.config.HttpsFiles;
-import io.heliograph.daemon.config.OrchestratorImport;
-import io.heliograph.daemon.config.SecretFileWriter;
-import io.heliograph.daemon.config.TokensFile;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;

@@ -1,6 +1,10 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.core.config.ConfigurationException;
+import io.heliograph.core.config.Suggestion;
+import io.heliograph.core.config.Version;
+import io.heliograph.core.text.SafeText;
 import io.heliograph.daemon.cli.client.ClientCredentials;
 import io.heliograph.daemon.cli.client.Endpoint;
 import io.heliograph.daemon.cli.terminal.CliEnvironment;
@@ -8,11 +12,7 @@ import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.Console;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.StandardOutput;
-import io.heliograph.daemon.config.ConfigurationException;
-import io.heliograph.daemon.config.Suggestion;
-import io.heliograph.daemon.config.Version;
 import io.heliograph.daemon.node.StartupException;
-import io.heliograph.daemon.text.SafeText;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

@@ -1,9 +1,9 @@
 package io.heliograph.daemon.cli;
 
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.config.ConfigurationException;
 import io.heliograph.daemon.Daemon;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.config.ConfigurationException;
 import io.heliograph.daemon.node.StartupException;
 import io.heliograph.daemon.node.Systemd;
 import java.security.Security;

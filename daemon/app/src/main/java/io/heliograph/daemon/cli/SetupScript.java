@@ -3,7 +3,7 @@ package io.heliograph.daemon.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.db.Flavor;
+import io.heliograph.failover.db.Flavor;
 import io.heliograph.kv.ServerText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

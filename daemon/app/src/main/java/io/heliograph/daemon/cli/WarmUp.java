@@ -1,10 +1,10 @@
 package io.heliograph.daemon.cli;
 
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.config.ConfigurationLoader;
 import io.heliograph.daemon.Daemon;
 import io.heliograph.daemon.cli.terminal.CliEnvironment;
 import io.heliograph.daemon.cli.terminal.Console;
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.config.ConfigurationLoader;
 import io.heliograph.daemon.node.Bootstrap;
 import java.io.IOException;
 import java.io.PrintWriter;

@@ -1,12 +1,12 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.core.config.Durations;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.Progress;
 import io.heliograph.daemon.cli.terminal.Table;
-import io.heliograph.daemon.config.Durations;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

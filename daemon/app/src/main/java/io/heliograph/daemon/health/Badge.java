@@ -1,6 +1,6 @@
 package io.heliograph.daemon.health;
 
-import io.heliograph.daemon.condition.Condition.Severity;
+import io.heliograph.core.condition.Condition.Severity;
 import org.jspecify.annotations.Nullable;
 
 /**

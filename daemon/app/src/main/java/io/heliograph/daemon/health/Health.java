@@ -1,13 +1,13 @@
 package io.heliograph.daemon.health;
 
 import io.heliograph.command.Remedy;
-import io.heliograph.daemon.condition.ActiveCondition;
-import io.heliograph.daemon.condition.Condition;
-import io.heliograph.daemon.condition.Condition.Severity;
-import io.heliograph.daemon.condition.Impact;
-import io.heliograph.daemon.delivery.StoreStatus;
-import io.heliograph.daemon.ha.explain.Advice;
-import io.heliograph.daemon.ha.explain.ReadinessText;
+import io.heliograph.core.condition.ActiveCondition;
+import io.heliograph.core.condition.Condition;
+import io.heliograph.core.condition.Condition.Severity;
+import io.heliograph.core.condition.Impact;
+import io.heliograph.core.delivery.StoreStatus;
+import io.heliograph.failover.explain.Advice;
+import io.heliograph.failover.explain.ReadinessText;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

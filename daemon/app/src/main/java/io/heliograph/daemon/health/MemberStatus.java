@@ -1,7 +1,7 @@
 package io.heliograph.daemon.health;
 
-import io.heliograph.daemon.condition.Impact;
-import io.heliograph.daemon.delivery.StoreStatus;
+import io.heliograph.core.condition.Impact;
+import io.heliograph.core.delivery.StoreStatus;
 import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.MembershipStatus;

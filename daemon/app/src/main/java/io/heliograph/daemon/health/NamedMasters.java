@@ -1,11 +1,11 @@
 package io.heliograph.daemon.health;
 
 import io.heliograph.command.KnownStore;
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.delivery.Hold;
-import io.heliograph.daemon.delivery.StoreStatus;
-import io.heliograph.daemon.delivery.UnconfirmedMaster;
-import io.heliograph.daemon.delivery.UnconfirmedMaster.Progress;
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.delivery.Hold;
+import io.heliograph.core.delivery.StoreStatus;
+import io.heliograph.core.delivery.UnconfirmedMaster;
+import io.heliograph.core.delivery.UnconfirmedMaster.Progress;
 import io.heliograph.daemon.health.NamedMaster.Evidence;
 import io.heliograph.daemon.health.NamedMaster.State;
 import io.heliograph.fsm.MasterChange;

@@ -2,12 +2,12 @@ package io.heliograph.daemon.health;
 
 import io.heliograph.command.KnownStore;
 import io.heliograph.command.Remedy;
-import io.heliograph.daemon.condition.ActiveCondition;
-import io.heliograph.daemon.condition.Condition;
-import io.heliograph.daemon.condition.Impact;
-import io.heliograph.daemon.delivery.Hold;
-import io.heliograph.daemon.delivery.StoreStatus;
-import io.heliograph.daemon.delivery.UnconfirmedMaster;
+import io.heliograph.core.condition.ActiveCondition;
+import io.heliograph.core.condition.Condition;
+import io.heliograph.core.condition.Impact;
+import io.heliograph.core.delivery.Hold;
+import io.heliograph.core.delivery.StoreStatus;
+import io.heliograph.core.delivery.UnconfirmedMaster;
 import io.heliograph.kv.Revision;
 import io.heliograph.raft.MembershipStatus;
 import io.heliograph.raft.RaftRole;

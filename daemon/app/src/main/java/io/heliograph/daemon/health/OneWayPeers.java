@@ -1,8 +1,8 @@
 package io.heliograph.daemon.health;
 
 import io.heliograph.command.Remedy;
-import io.heliograph.daemon.condition.ActiveCondition;
-import io.heliograph.daemon.condition.Condition;
+import io.heliograph.core.condition.ActiveCondition;
+import io.heliograph.core.condition.Condition;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;

@@ -1,8 +1,8 @@
 package io.heliograph.daemon.health;
 
-import io.heliograph.daemon.condition.ActiveCondition;
-import io.heliograph.daemon.condition.Condition;
-import io.heliograph.daemon.condition.Condition.Severity;
+import io.heliograph.core.condition.ActiveCondition;
+import io.heliograph.core.condition.Condition;
+import io.heliograph.core.condition.Condition.Severity;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;

@@ -1,8 +1,8 @@
 package io.heliograph.daemon.health;
 
 import io.heliograph.command.Remedy;
-import io.heliograph.daemon.condition.ActiveCondition;
-import io.heliograph.daemon.condition.Condition;
+import io.heliograph.core.condition.ActiveCondition;
+import io.heliograph.core.condition.Condition;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

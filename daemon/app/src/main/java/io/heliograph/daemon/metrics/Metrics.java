@@ -1,17 +1,17 @@
 package io.heliograph.daemon.metrics;
 
 import io.heliograph.command.Step;
-import io.heliograph.daemon.config.Version;
-import io.heliograph.daemon.delivery.DeliveryMetrics;
-import io.heliograph.daemon.delivery.StoreStatus;
-import io.heliograph.daemon.ha.model.ClusterStatus;
-import io.heliograph.daemon.ha.model.Readiness;
+import io.heliograph.core.config.Version;
+import io.heliograph.core.delivery.DeliveryMetrics;
+import io.heliograph.core.delivery.StoreStatus;
+import io.heliograph.core.text.SafeText;
 import io.heliograph.daemon.health.ClusterReport;
 import io.heliograph.daemon.health.Health;
 import io.heliograph.daemon.health.NamedMaster;
 import io.heliograph.daemon.health.Problem;
 import io.heliograph.daemon.health.Subject;
-import io.heliograph.daemon.text.SafeText;
+import io.heliograph.failover.model.ClusterStatus;
+import io.heliograph.failover.model.Readiness;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.net.HostPort;

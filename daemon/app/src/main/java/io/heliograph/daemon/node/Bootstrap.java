@@ -1,6 +1,6 @@
 package io.heliograph.daemon.node;
 
-import io.heliograph.daemon.config.Configuration;
+import io.heliograph.core.config.Configuration;
 import io.heliograph.raft.CorruptLogException;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.RaftSettings;

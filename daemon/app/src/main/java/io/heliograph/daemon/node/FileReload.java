@@ -1,9 +1,9 @@
 package io.heliograph.daemon.node;
 
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.config.ConfigurationException;
-import io.heliograph.daemon.config.Reload;
-import io.heliograph.daemon.stores.StoreManager;
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.config.ConfigurationException;
+import io.heliograph.core.config.Reload;
+import io.heliograph.core.stores.StoreManager;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

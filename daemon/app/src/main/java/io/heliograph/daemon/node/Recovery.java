@@ -1,12 +1,12 @@
 package io.heliograph.daemon.node;
 
 import io.heliograph.command.Command.RaiseEpoch;
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.delivery.Delivery;
-import io.heliograph.daemon.delivery.NewerMaster;
-import io.heliograph.daemon.delivery.NewerMasters;
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.delivery.Delivery;
+import io.heliograph.core.delivery.NewerMaster;
+import io.heliograph.core.delivery.NewerMasters;
+import io.heliograph.core.stores.StoreManager;
 import io.heliograph.daemon.metrics.Metrics;
-import io.heliograph.daemon.stores.StoreManager;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.fsm.SnapshotException;

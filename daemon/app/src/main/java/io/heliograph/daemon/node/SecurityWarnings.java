@@ -1,7 +1,7 @@
 package io.heliograph.daemon.node;
 
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.config.Loopback;
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.config.Loopback;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,12 +1,12 @@
 package io.heliograph.daemon.node;
 
 import io.heliograph.command.Remedy;
-import io.heliograph.daemon.condition.ActiveCondition;
-import io.heliograph.daemon.condition.Condition;
-import io.heliograph.daemon.condition.Impact;
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.config.ConfigurationException;
-import io.heliograph.daemon.config.Problem;
+import io.heliograph.core.condition.ActiveCondition;
+import io.heliograph.core.condition.Condition;
+import io.heliograph.core.condition.Impact;
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.config.ConfigurationException;
+import io.heliograph.core.config.Problem;
 import io.heliograph.kv.Pem;
 import io.heliograph.raft.net.ChangedFiles;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.heliograph.daemon.notify;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.heliograph.daemon.condition.Condition;
+import io.heliograph.core.condition.Condition;
 import io.heliograph.daemon.health.Subject;
 import io.heliograph.daemon.notify.Receiver.Outcome;
 import io.heliograph.daemon.notify.Receiver.Result;

@@ -1,6 +1,6 @@
 package io.heliograph.daemon.notify;
 
-import io.heliograph.daemon.condition.Condition;
+import io.heliograph.core.condition.Condition;
 import io.heliograph.daemon.health.Health;
 import io.heliograph.daemon.health.NodeHealth;
 import io.heliograph.daemon.health.Problem;

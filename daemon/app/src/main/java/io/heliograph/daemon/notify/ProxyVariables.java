@@ -1,6 +1,6 @@
 package io.heliograph.daemon.notify;
 
-import io.heliograph.daemon.config.Configuration.Notifications;
+import io.heliograph.core.config.Configuration.Notifications;
 import io.netty.handler.ipfilter.IpFilterRuleType;
 import io.netty.handler.ipfilter.IpSubnetFilterRule;
 import io.netty.util.NetUtil;

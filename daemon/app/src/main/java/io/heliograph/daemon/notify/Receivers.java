@@ -2,8 +2,8 @@ package io.heliograph.daemon.notify;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.process.ProgramRunner;
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.process.ProgramRunner;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,9 +2,9 @@ package io.heliograph.daemon.notify;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.heliograph.daemon.config.Configuration.NotificationForm;
-import io.heliograph.daemon.config.Configuration.Notifications;
-import io.heliograph.daemon.text.SafeText;
+import io.heliograph.core.config.Configuration.NotificationForm;
+import io.heliograph.core.config.Configuration.Notifications;
+import io.heliograph.core.text.SafeText;
 import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.net.DirectSocketFactory;

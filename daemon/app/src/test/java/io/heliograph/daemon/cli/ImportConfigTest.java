@@ -2,15 +2,15 @@ package io.heliograph.daemon.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.auth.Role;
+import io.heliograph.core.auth.Role;
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.config.Configuration.ConsulStore;
+import io.heliograph.core.config.Configuration.ConsulTls;
+import io.heliograph.core.config.Configuration.Member;
+import io.heliograph.core.config.Configuration.ZooKeeperStore;
+import io.heliograph.core.config.ConfigurationLoader;
+import io.heliograph.core.config.TokensFile;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.config.Configuration.ConsulStore;
-import io.heliograph.daemon.config.Configuration.ConsulTls;
-import io.heliograph.daemon.config.Configuration.Member;
-import io.heliograph.daemon.config.Configuration.ZooKeeperStore;
-import io.heliograph.daemon.config.ConfigurationLoader;
-import io.heliograph.daemon.config.TokensFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

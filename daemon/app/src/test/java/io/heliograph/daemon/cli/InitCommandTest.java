@@ -2,12 +2,12 @@ package io.heliograph.daemon.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.auth.Role;
+import io.heliograph.core.auth.Role;
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.config.Configuration.Member;
+import io.heliograph.core.config.ConfigurationLoader;
+import io.heliograph.core.config.TokensFile;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.config.Configuration.Member;
-import io.heliograph.daemon.config.ConfigurationLoader;
-import io.heliograph.daemon.config.TokensFile;
 import io.heliograph.daemon.node.SecurityWarnings;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.config.ConfigurationLoader;
 import io.heliograph.daemon.Daemon;
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.config.ConfigurationLoader;
 import io.heliograph.daemon.node.Bootstrap;
 import io.heliograph.testing.Patience;
 import java.nio.file.Files;

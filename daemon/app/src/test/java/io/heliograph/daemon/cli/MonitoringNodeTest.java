@@ -3,8 +3,8 @@ package io.heliograph.daemon.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.TestNode;
+import io.heliograph.failover.db.client.FakeDatabase;
 import io.heliograph.testing.Patience;
 import org.junit.jupiter.api.Test;
 

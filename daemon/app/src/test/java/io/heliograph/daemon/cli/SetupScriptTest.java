@@ -2,7 +2,7 @@ package io.heliograph.daemon.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.db.Flavor;
+import io.heliograph.failover.db.Flavor;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -3,12 +3,12 @@ package io.heliograph.daemon.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.heliograph.core.delivery.DriftSettings;
+import io.heliograph.core.fakes.FakeStore;
+import io.heliograph.core.layout.KeyLayout;
 import io.heliograph.daemon.cli.Run;
-import io.heliograph.daemon.delivery.DriftSettings;
-import io.heliograph.daemon.fakes.FakeStore;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;
-import io.heliograph.daemon.layout.KeyLayout;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,10 +2,10 @@ package io.heliograph.daemon.health;
 
 import io.heliograph.command.Master;
 import io.heliograph.command.Remedy;
-import io.heliograph.daemon.condition.ActiveCondition;
-import io.heliograph.daemon.condition.Condition;
-import io.heliograph.daemon.delivery.StoreStatus;
-import io.heliograph.daemon.ha.model.ClusterStatus;
+import io.heliograph.core.condition.ActiveCondition;
+import io.heliograph.core.condition.Condition;
+import io.heliograph.core.delivery.StoreStatus;
+import io.heliograph.failover.model.ClusterStatus;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.MembershipStatus;
 import io.heliograph.raft.RaftRole;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.heliograph.daemon.fakes.LogLines;
+import io.heliograph.core.fakes.LogLines;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.raft.CommitOutcome;
 import io.heliograph.testing.FreePorts;

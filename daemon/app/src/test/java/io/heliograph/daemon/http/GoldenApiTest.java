@@ -2,11 +2,11 @@ package io.heliograph.daemon.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.auth.Authenticator;
-import io.heliograph.daemon.auth.Tokens;
-import io.heliograph.daemon.config.ConfigurationException;
-import io.heliograph.daemon.config.Problem;
-import io.heliograph.daemon.config.Version;
+import io.heliograph.core.auth.Authenticator;
+import io.heliograph.core.auth.Tokens;
+import io.heliograph.core.config.ConfigurationException;
+import io.heliograph.core.config.Problem;
+import io.heliograph.core.config.Version;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.server.RouteAccessTest;
 import io.heliograph.testing.FreePorts;

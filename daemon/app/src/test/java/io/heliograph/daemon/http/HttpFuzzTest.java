@@ -2,7 +2,7 @@ package io.heliograph.daemon.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.fakes.LogLines;
+import io.heliograph.core.fakes.LogLines;
 import io.heliograph.daemon.http.server.RequestDispatcher;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.fsm.RegisteredCluster;

@@ -3,7 +3,7 @@ package io.heliograph.daemon.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.heliograph.daemon.fakes.LogLines;
+import io.heliograph.core.fakes.LogLines;
 import io.heliograph.testing.Patience;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

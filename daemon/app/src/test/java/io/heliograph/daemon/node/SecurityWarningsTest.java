@@ -2,8 +2,8 @@ package io.heliograph.daemon.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.config.Defaults;
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.config.Defaults;
 import io.heliograph.raft.TlsFiles;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -2,9 +2,9 @@ package io.heliograph.daemon.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.condition.ActiveCondition;
-import io.heliograph.daemon.condition.Condition;
-import io.heliograph.daemon.config.ConfigurationLoader;
+import io.heliograph.core.condition.ActiveCondition;
+import io.heliograph.core.condition.Condition;
+import io.heliograph.core.config.ConfigurationLoader;
 import io.heliograph.raft.net.TlsMaterial;
 import java.io.IOException;
 import java.nio.file.Files;

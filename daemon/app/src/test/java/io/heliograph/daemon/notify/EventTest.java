@@ -2,7 +2,7 @@ package io.heliograph.daemon.notify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.condition.Condition;
+import io.heliograph.core.condition.Condition;
 import io.heliograph.daemon.health.Problem;
 import io.heliograph.daemon.health.Reports;
 import io.heliograph.daemon.health.Subject;

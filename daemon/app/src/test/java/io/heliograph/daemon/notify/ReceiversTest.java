@@ -5,10 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.heliograph.daemon.config.Configuration.NotificationForm;
-import io.heliograph.daemon.config.Configuration.Notifications;
-import io.heliograph.daemon.config.Defaults;
-import io.heliograph.daemon.fakes.DeadSocksProxy;
+import io.heliograph.core.config.Configuration.NotificationForm;
+import io.heliograph.core.config.Configuration.Notifications;
+import io.heliograph.core.config.Defaults;
+import io.heliograph.core.fakes.DeadSocksProxy;
 import io.heliograph.daemon.notify.Receiver.Outcome;
 import io.heliograph.daemon.notify.Receiver.Result;
 import io.heliograph.testing.Patience;

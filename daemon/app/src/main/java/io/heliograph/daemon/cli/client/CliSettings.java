@@ -1,10 +1,10 @@
 package io.heliograph.daemon.cli.client;
 
+import io.heliograph.core.config.ConfigurationException;
+import io.heliograph.core.config.ConfigurationSource;
+import io.heliograph.core.config.Section;
 import io.heliograph.daemon.cli.terminal.CliEnvironment;
 import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.config.ConfigurationException;
-import io.heliograph.daemon.config.ConfigurationSource;
-import io.heliograph.daemon.config.Section;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.heliograph.daemon.cli.client;
 
+import io.heliograph.core.config.HttpsFiles;
 import io.heliograph.daemon.cli.terminal.CliEnvironment;
 import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.config.HttpsFiles;
 import java.io.IOException;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package io.heliograph.daemon.cli.client;
 
+import io.heliograph.core.text.SafeText;
 import io.heliograph.daemon.cli.terminal.CliException;
-import io.heliograph.daemon.text.SafeText;
 import io.heliograph.net.DirectSocketFactory;
 import io.heliograph.raft.net.TlsContext;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.heliograph.daemon.cli.terminal;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.heliograph.daemon.text.SafeText;
+import io.heliograph.core.text.SafeText;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;

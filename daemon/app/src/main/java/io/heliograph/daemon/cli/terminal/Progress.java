@@ -1,6 +1,6 @@
 package io.heliograph.daemon.cli.terminal;
 
-import io.heliograph.daemon.text.SafeText;
+import io.heliograph.core.text.SafeText;
 import java.io.PrintWriter;
 import java.util.HashSet;
 import java.util.Set;

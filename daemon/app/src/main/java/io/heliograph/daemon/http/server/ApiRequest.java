@@ -1,10 +1,10 @@
 package io.heliograph.daemon.http.server;
 
-import io.heliograph.daemon.auth.AuthenticatedCaller;
-import io.heliograph.daemon.auth.Caller;
-import io.heliograph.daemon.auth.Role;
-import io.heliograph.daemon.masters.Origin;
-import io.heliograph.daemon.masters.WriteOutcome;
+import io.heliograph.core.auth.AuthenticatedCaller;
+import io.heliograph.core.auth.Caller;
+import io.heliograph.core.auth.Role;
+import io.heliograph.core.masters.Origin;
+import io.heliograph.core.masters.WriteOutcome;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package io.heliograph.daemon.http.server;
 
-import io.heliograph.daemon.auth.Authenticator;
-import io.heliograph.daemon.config.Configuration;
+import io.heliograph.core.auth.Authenticator;
+import io.heliograph.core.config.Configuration;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
 import java.time.Duration;

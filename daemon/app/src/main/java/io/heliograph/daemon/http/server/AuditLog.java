@@ -1,6 +1,6 @@
 package io.heliograph.daemon.http.server;
 
-import io.heliograph.daemon.auth.Caller;
+import io.heliograph.core.auth.Caller;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package io.heliograph.daemon.http.server;
 
-import io.heliograph.daemon.config.Durations;
+import io.heliograph.core.config.Durations;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

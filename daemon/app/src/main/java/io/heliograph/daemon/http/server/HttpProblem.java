@@ -1,10 +1,10 @@
 package io.heliograph.daemon.http.server;
 
-import io.heliograph.daemon.auth.Caller;
-import io.heliograph.daemon.config.Durations;
+import io.heliograph.core.auth.Caller;
+import io.heliograph.core.config.Durations;
+import io.heliograph.core.masters.Decision;
+import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.daemon.json.InvalidField;
-import io.heliograph.daemon.masters.Decision;
-import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.kv.ErrorMessages;
 import java.time.Duration;
 import java.util.List;

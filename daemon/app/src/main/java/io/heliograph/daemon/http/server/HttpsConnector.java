@@ -1,6 +1,6 @@
 package io.heliograph.daemon.http.server;
 
-import io.heliograph.daemon.config.Configuration.HttpTls;
+import io.heliograph.core.config.Configuration.HttpTls;
 import io.heliograph.raft.net.ChangedFiles;
 import io.heliograph.raft.net.TlsContext;
 import io.heliograph.raft.net.TlsFilesException;

@@ -1,6 +1,6 @@
 package io.heliograph.daemon.http.server;
 
-import io.heliograph.daemon.text.SafeText;
+import io.heliograph.core.text.SafeText;
 import org.eclipse.jetty.http.HttpURI;
 import org.eclipse.jetty.http.UriCompliance;
 import org.eclipse.jetty.server.Request;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.heliograph.daemon.masters.WriteOutcome;
+import io.heliograph.core.masters.WriteOutcome;
 
 /**
  * Responses of the orchestrator-compatible API: either a bare JSON string, or an envelope with Code, Message, Details.

@@ -1,11 +1,11 @@
 package io.heliograph.daemon.http.server;
 
-import io.heliograph.daemon.auth.AuthException;
-import io.heliograph.daemon.auth.AuthenticatedCaller;
-import io.heliograph.daemon.auth.Authenticator;
-import io.heliograph.daemon.auth.Caller;
-import io.heliograph.daemon.auth.Role;
-import io.heliograph.daemon.config.Configuration;
+import io.heliograph.core.auth.AuthException;
+import io.heliograph.core.auth.AuthenticatedCaller;
+import io.heliograph.core.auth.Authenticator;
+import io.heliograph.core.auth.Caller;
+import io.heliograph.core.auth.Role;
+import io.heliograph.core.config.Configuration;
 import java.security.cert.X509Certificate;
 import java.util.Locale;
 import java.util.Map;

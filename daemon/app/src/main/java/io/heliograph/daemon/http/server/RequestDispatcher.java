@@ -1,8 +1,8 @@
 package io.heliograph.daemon.http.server;
 
-import io.heliograph.daemon.auth.AddressLimiter;
-import io.heliograph.daemon.auth.AuthenticatedCaller;
-import io.heliograph.daemon.auth.Caller;
+import io.heliograph.core.auth.AddressLimiter;
+import io.heliograph.core.auth.AuthenticatedCaller;
+import io.heliograph.core.auth.Caller;
 import io.heliograph.fsm.AmbiguousAddressException;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.URLDecoder;

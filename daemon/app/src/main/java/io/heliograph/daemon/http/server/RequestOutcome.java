@@ -1,6 +1,6 @@
 package io.heliograph.daemon.http.server;
 
-import io.heliograph.daemon.masters.WriteOutcome;
+import io.heliograph.core.masters.WriteOutcome;
 import org.jspecify.annotations.Nullable;
 
 /**

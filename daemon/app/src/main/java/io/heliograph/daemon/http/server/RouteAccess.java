@@ -1,6 +1,6 @@
 package io.heliograph.daemon.http.server;
 
-import io.heliograph.daemon.auth.Role;
+import io.heliograph.core.auth.Role;
 import org.jspecify.annotations.Nullable;
 
 /**

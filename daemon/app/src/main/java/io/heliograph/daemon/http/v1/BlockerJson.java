@@ -1,7 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
 import io.heliograph.command.Remedy;
-import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.failover.model.Blocker;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,13 +1,13 @@
 package io.heliograph.daemon.http.v1;
 
 import io.heliograph.command.Command;
+import io.heliograph.core.masters.WriteOutcome;
+import io.heliograph.core.masters.WriteService;
 import io.heliograph.daemon.admin.NameCheck;
-import io.heliograph.daemon.ha.runtime.LiveController;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.write.LocalNode;
-import io.heliograph.daemon.masters.WriteOutcome;
-import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.fsm.RegisteredCluster;
 import java.util.List;
 import java.util.function.Supplier;

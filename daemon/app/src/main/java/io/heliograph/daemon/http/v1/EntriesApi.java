@@ -2,6 +2,7 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Command;
+import io.heliograph.core.masters.WriteService;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -13,7 +14,6 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
-import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.DesiredState;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Limits;

@@ -1,7 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.daemon.config.Durations;
-import io.heliograph.daemon.ha.runtime.LiveController;
+import io.heliograph.core.config.Durations;
+import io.heliograph.core.masters.GroupClock;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -10,8 +10,8 @@ import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.server.StampCookie;
 import io.heliograph.daemon.http.write.LocalNode;
-import io.heliograph.daemon.masters.GroupClock;
 import io.heliograph.daemon.metrics.Metrics;
+import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.RaftStatus;

@@ -2,10 +2,10 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.MeasuredLoss;
-import io.heliograph.daemon.group.Empty;
-import io.heliograph.daemon.group.GroupQuery;
-import io.heliograph.daemon.group.QueriesProto;
-import io.heliograph.daemon.group.QueryFormat;
+import io.heliograph.core.group.Empty;
+import io.heliograph.core.group.GroupQuery;
+import io.heliograph.core.group.QueriesProto;
+import io.heliograph.core.group.QueryFormat;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.LazyList;
 import io.heliograph.daemon.http.server.Router;

@@ -1,5 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
+import io.heliograph.core.masters.Intent;
+import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -10,8 +12,6 @@ import io.heliograph.daemon.http.write.NotCommitted;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
-import io.heliograph.daemon.masters.Intent;
-import io.heliograph.daemon.masters.WriteOutcome;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.ReplicatedLog;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.daemon.config.Configuration;
+import io.heliograph.core.config.Configuration;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;

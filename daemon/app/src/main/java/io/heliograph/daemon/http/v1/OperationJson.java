@@ -3,7 +3,7 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Reparent;
 import io.heliograph.command.ServerState;
-import io.heliograph.daemon.ha.explain.TimelineText;
+import io.heliograph.failover.explain.TimelineText;
 import io.heliograph.fsm.MasterHistory;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;

@@ -1,11 +1,10 @@
 package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.heliograph.daemon.auth.Caller;
-import io.heliograph.daemon.auth.Role;
-import io.heliograph.daemon.condition.Condition;
-import io.heliograph.daemon.condition.Condition.Severity;
-import io.heliograph.daemon.ha.runtime.LiveController;
+import io.heliograph.core.auth.Caller;
+import io.heliograph.core.auth.Role;
+import io.heliograph.core.condition.Condition;
+import io.heliograph.core.condition.Condition.Severity;
 import io.heliograph.daemon.health.Badge;
 import io.heliograph.daemon.health.ClusterReport;
 import io.heliograph.daemon.health.Health;
@@ -19,6 +18,7 @@ import io.heliograph.daemon.http.server.LazyList;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.json.ResponseSchema;
+import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Instant;

@@ -2,6 +2,7 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.heliograph.command.Command;
+import io.heliograph.core.masters.WriteService;
 import io.heliograph.daemon.admin.Pauses;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
@@ -11,7 +12,6 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
-import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,9 +1,9 @@
 package io.heliograph.daemon.http.v1;
 
 import io.heliograph.command.Remedy;
-import io.heliograph.daemon.condition.ActiveCondition;
-import io.heliograph.daemon.condition.Condition;
-import io.heliograph.daemon.condition.Condition.Severity;
+import io.heliograph.core.condition.ActiveCondition;
+import io.heliograph.core.condition.Condition;
+import io.heliograph.core.condition.Condition.Severity;
 import io.heliograph.daemon.health.ClusterReport;
 import io.heliograph.daemon.health.Problem;
 import io.heliograph.daemon.health.Subject;

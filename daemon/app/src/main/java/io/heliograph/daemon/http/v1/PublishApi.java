@@ -1,5 +1,8 @@
 package io.heliograph.daemon.http.v1;
 
+import io.heliograph.core.masters.Decision;
+import io.heliograph.core.masters.WriteOutcome;
+import io.heliograph.core.masters.WriteService;
 import io.heliograph.daemon.admin.NameCheck;
 import io.heliograph.daemon.admin.PublishCheck;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -12,9 +15,6 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.json.Range;
 import io.heliograph.daemon.json.RequestSchema;
-import io.heliograph.daemon.masters.Decision;
-import io.heliograph.daemon.masters.WriteOutcome;
-import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import java.util.Objects;

@@ -2,7 +2,7 @@ package io.heliograph.daemon.http.v1;
 
 import io.heliograph.command.Rebuild;
 import io.heliograph.command.Reparent;
-import io.heliograph.daemon.ha.model.Blocker;
+import io.heliograph.failover.model.Blocker;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.List;

@@ -1,11 +1,8 @@
 package io.heliograph.daemon.http.v1;
 
 import io.heliograph.command.Command;
-import io.heliograph.daemon.ha.model.Blocker;
-import io.heliograph.daemon.ha.model.ClusterView;
-import io.heliograph.daemon.ha.model.ProbeResult;
-import io.heliograph.daemon.ha.roles.RejoinCheck;
-import io.heliograph.daemon.ha.runtime.LiveController;
+import io.heliograph.core.masters.WriteOutcome;
+import io.heliograph.core.masters.WriteService;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
@@ -17,8 +14,11 @@ import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
-import io.heliograph.daemon.masters.WriteOutcome;
-import io.heliograph.daemon.masters.WriteService;
+import io.heliograph.failover.model.Blocker;
+import io.heliograph.failover.model.ClusterView;
+import io.heliograph.failover.model.ProbeResult;
+import io.heliograph.failover.roles.RejoinCheck;
+import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;

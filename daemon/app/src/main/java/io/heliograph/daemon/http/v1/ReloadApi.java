@@ -1,8 +1,8 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.daemon.config.ConfigurationException;
-import io.heliograph.daemon.config.Problem;
-import io.heliograph.daemon.config.Reload;
+import io.heliograph.core.config.ConfigurationException;
+import io.heliograph.core.config.Problem;
+import io.heliograph.core.config.Reload;
 import io.heliograph.daemon.http.server.ApiResponse;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.LazyList;

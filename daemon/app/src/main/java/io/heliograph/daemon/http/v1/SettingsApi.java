@@ -1,5 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
+import io.heliograph.core.masters.WriteOutcome;
+import io.heliograph.core.masters.WriteService;
 import io.heliograph.daemon.admin.ClusterSetup;
 import io.heliograph.daemon.admin.SettingsPatch;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -12,8 +14,6 @@ import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.json.RequestSchema;
-import io.heliograph.daemon.masters.WriteOutcome;
-import io.heliograph.daemon.masters.WriteService;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.List;

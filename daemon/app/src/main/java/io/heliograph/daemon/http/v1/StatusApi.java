@@ -1,6 +1,6 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.daemon.condition.Condition.Severity;
+import io.heliograph.core.condition.Condition.Severity;
 import io.heliograph.daemon.health.Health;
 import io.heliograph.daemon.health.HealthCollector;
 import io.heliograph.daemon.health.MemberStatus;

@@ -1,9 +1,9 @@
 package io.heliograph.daemon.http.write;
 
-import io.heliograph.daemon.condition.ActiveCondition;
-import io.heliograph.daemon.config.Configuration;
-import io.heliograph.daemon.delivery.Delivery;
-import io.heliograph.daemon.delivery.StoreRecorder;
+import io.heliograph.core.condition.ActiveCondition;
+import io.heliograph.core.config.Configuration;
+import io.heliograph.core.delivery.Delivery;
+import io.heliograph.core.delivery.StoreRecorder;
 import io.heliograph.daemon.health.HealthCollector;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.ProblemKind;

@@ -1,6 +1,6 @@
 package io.heliograph.daemon.http.write;
 
-import io.heliograph.daemon.config.Durations;
+import io.heliograph.core.config.Durations;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.HttpProblem;
 import java.time.Duration;

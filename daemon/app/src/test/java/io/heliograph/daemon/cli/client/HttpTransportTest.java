@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.sun.net.httpserver.HttpServer;
+import io.heliograph.core.config.HttpsFiles;
+import io.heliograph.core.fakes.DeadSocksProxy;
 import io.heliograph.daemon.cli.client.HttpTransport.NotSentException;
 import io.heliograph.daemon.cli.client.HttpTransport.RawResponse;
 import io.heliograph.daemon.cli.client.HttpTransport.ResponseTimeoutException;
-import io.heliograph.daemon.config.HttpsFiles;
-import io.heliograph.daemon.fakes.DeadSocksProxy;
 import io.heliograph.testing.Patience;
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -7,8 +7,8 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.node.IntNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.heliograph.daemon.auth.Authenticator;
-import io.heliograph.daemon.config.Defaults;
+import io.heliograph.core.auth.Authenticator;
+import io.heliograph.core.config.Defaults;
 import io.heliograph.daemon.http.Client;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;

@@ -3,8 +3,8 @@ package io.heliograph.daemon.http.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Monitoring;
-import io.heliograph.daemon.auth.Authenticator;
-import io.heliograph.daemon.auth.Tokens;
+import io.heliograph.core.auth.Authenticator;
+import io.heliograph.core.auth.Tokens;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.fsm.ReplicatedState;

@@ -3,8 +3,8 @@ package io.heliograph.daemon.http.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.heliograph.daemon.auth.Authenticator;
-import io.heliograph.daemon.config.Defaults;
+import io.heliograph.core.auth.Authenticator;
+import io.heliograph.core.config.Defaults;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.testing.Patience;
 import java.net.Socket;

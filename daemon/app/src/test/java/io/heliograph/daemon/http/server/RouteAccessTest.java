@@ -2,13 +2,13 @@ package io.heliograph.daemon.http.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.auth.AddressLimiter;
-import io.heliograph.daemon.auth.Authenticator;
-import io.heliograph.daemon.auth.Role;
-import io.heliograph.daemon.auth.SecretHash;
-import io.heliograph.daemon.auth.Tokens;
-import io.heliograph.daemon.auth.Tokens.Token;
-import io.heliograph.daemon.fakes.LogLines;
+import io.heliograph.core.auth.AddressLimiter;
+import io.heliograph.core.auth.Authenticator;
+import io.heliograph.core.auth.Role;
+import io.heliograph.core.auth.SecretHash;
+import io.heliograph.core.auth.Tokens;
+import io.heliograph.core.auth.Tokens.Token;
+import io.heliograph.core.fakes.LogLines;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.heliograph.daemon.delivery.StoreEpochs;
-import io.heliograph.daemon.fakes.FakeStore;
+import io.heliograph.core.delivery.StoreEpochs;
+import io.heliograph.core.fakes.FakeStore;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;

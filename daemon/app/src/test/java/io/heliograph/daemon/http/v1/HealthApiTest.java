@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.Monitoring;
-import io.heliograph.daemon.db.client.FakeDatabase;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
+import io.heliograph.failover.db.client.FakeDatabase;
 import io.heliograph.raft.RaftRole;
 import io.heliograph.testing.Patience;
 import java.time.Duration;

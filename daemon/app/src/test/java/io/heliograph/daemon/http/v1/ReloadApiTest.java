@@ -2,9 +2,9 @@ package io.heliograph.daemon.http.v1;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.config.ConfigurationException;
-import io.heliograph.daemon.config.Problem;
-import io.heliograph.daemon.config.Reload;
+import io.heliograph.core.config.ConfigurationException;
+import io.heliograph.core.config.Problem;
+import io.heliograph.core.config.Reload;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import java.io.IOException;

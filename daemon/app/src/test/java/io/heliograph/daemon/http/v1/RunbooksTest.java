@@ -2,7 +2,7 @@ package io.heliograph.daemon.http.v1;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.daemon.condition.Condition;
+import io.heliograph.core.condition.Condition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

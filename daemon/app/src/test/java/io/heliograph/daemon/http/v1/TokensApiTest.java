@@ -4,11 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.AccessToken;
 import io.heliograph.command.Command;
-import io.heliograph.daemon.auth.Authenticator;
-import io.heliograph.daemon.auth.Role;
-import io.heliograph.daemon.auth.SecretHash;
-import io.heliograph.daemon.auth.Tokens;
-import io.heliograph.daemon.auth.Tokens.Token;
+import io.heliograph.core.auth.Authenticator;
+import io.heliograph.core.auth.Role;
+import io.heliograph.core.auth.SecretHash;
+import io.heliograph.core.auth.Tokens;
+import io.heliograph.core.auth.Tokens.Token;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.testing.FreePorts;

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.command.Command;
-import io.heliograph.daemon.condition.Condition;
+import io.heliograph.core.condition.Condition;
 import io.heliograph.daemon.http.Client;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;

@@ -1,5 +1,0 @@
-/** Authentication and authorization of callers, independent of HTTP and files. */
-@NullMarked
-package io.heliograph.daemon.auth;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Writes the desired state to the stores of this node. The only place that retries writes; uses no client library. */
-@NullMarked
-package io.heliograph.daemon.delivery;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-package io.heliograph.daemon.group;
-
-/** The request of a query that has no arguments, or a response that only says "received". */
-public record Empty() {}

@@ -1,5 +1,0 @@
-/** Opens the configured stores, applies changes to them, and discovers Consul datacenters. */
-@NullMarked
-package io.heliograph.daemon.stores;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Text that both the nodes and the command line print. */
-@NullMarked
-package io.heliograph.daemon.text;
-
-import org.jspecify.annotations.NullMarked;

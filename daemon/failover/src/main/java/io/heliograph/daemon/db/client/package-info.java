@@ -1,5 +1,0 @@
-/** Connections to database servers: wire protocols, probes, preflight queries and operations. */
-@NullMarked
-package io.heliograph.daemon.db.client;
-
-import org.jspecify.annotations.NullMarked;

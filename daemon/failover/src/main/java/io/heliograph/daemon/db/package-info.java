@@ -1,5 +1,0 @@
-/** What a probe learns about a database server: its status and its GTID sets. */
-@NullMarked
-package io.heliograph.daemon.db;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The controller: a state machine that turns events into effects. No clock, threads or I/O. */
-@NullMarked
-package io.heliograph.daemon.ha.control;
-
-import org.jspecify.annotations.NullMarked;

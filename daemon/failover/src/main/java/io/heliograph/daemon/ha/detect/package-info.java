@@ -1,5 +1,0 @@
-/** Detects a master that another tool or an operator has promoted. */
-@NullMarked
-package io.heliograph.daemon.ha.detect;
-
-import org.jspecify.annotations.NullMarked;

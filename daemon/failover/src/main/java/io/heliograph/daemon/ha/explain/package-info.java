@@ -1,8 +1,0 @@
-/**
- * What the operator is told: every sentence of the rules, the advice for each condition, and every command line. It
- * decides nothing.
- */
-@NullMarked
-package io.heliograph.daemon.ha.explain;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,0 @@
-/**
- * The vocabulary of monitoring and failover: evidence, views of a cluster, conditions and blockers. No clock, threads
- * or I/O.
- */
-@NullMarked
-package io.heliograph.daemon.ha.model;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Which replica a switchover or failover would promote, what blocks that, and what it would lose. */
-@NullMarked
-package io.heliograph.daemon.ha.plan;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** The reconciler, which moves each server towards its role as the master or as a replica. */
-@NullMarked
-package io.heliograph.daemon.ha.roles;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,5 +1,0 @@
-/** Runs the controller against real servers: the event loop, its environment, preflight checks and discovery. */
-@NullMarked
-package io.heliograph.daemon.ha.runtime;
-
-import org.jspecify.annotations.NullMarked;

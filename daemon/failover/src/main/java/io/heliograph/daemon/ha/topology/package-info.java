@@ -1,5 +1,0 @@
-/** What probes and the log show about the servers of a cluster: sources, identities, prerequisites and divergence. */
-@NullMarked
-package io.heliograph.daemon.ha.topology;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,12 @@
+package io.heliograph.failover.db.client;
+
+import java.io.IOException;
+
+/** This node did not send a statement. */
+final class NotSent extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    NotSent(String message) {
+        super(message);
+    }
+}

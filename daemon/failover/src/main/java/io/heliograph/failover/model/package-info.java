@@ -1,0 +1,8 @@
+/**
+ * The vocabulary of monitoring and failover: evidence, views of a cluster, conditions and blockers. No clock, threads
+ * or I/O.
+ */
+@NullMarked
+package io.heliograph.failover.model;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,248 @@
+package io.heliograph.failover.sim;
+
+import io.heliograph.command.AcksFrom;
+import io.heliograph.command.FailoverLimit;
+import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.Monitoring;
+import io.heliograph.failover.model.Hook;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/** The cluster that a {@link Simulation} starts with. Servers are numbered from 1, and {@code db1} is the master. */
+final class Setup {
+
+    final List<String> versions = new ArrayList<>();
+    final List<Integer> dataCentres = new ArrayList<>();
+    final Set<Integer> noPromote = new TreeSet<>();
+    final Set<Integer> delayed = new TreeSet<>();
+    final Set<Integer> unmonitored = new TreeSet<>();
+    final Map<Integer, Integer> intermediateMasters = new TreeMap<>();
+    int requiredAcks;
+
+    @Nullable
+    AcksFrom acksFrom = AcksFrom.ANY;
+
+    long maxDataLossMillis;
+    /** The semi-sync timeout of an asynchronous cluster; 0 if it has no semi-sync. */
+    long ackTimeoutMillis;
+
+    FailoverPolicy.Timing timing = FailoverPolicy.Timing.DEFAULT;
+    boolean isAutomatic = true;
+    boolean isStrict;
+
+    /** Whether the nodes have the hooks of a rebuild, and MySQL has the clone plugin. */
+    boolean canRebuild;
+
+    boolean isAutoRebuild;
+    FailoverLimit limit = FailoverLimit.DEFAULT;
+
+    /** Whether the servers start without semi-sync and with long timeouts, so that the leader must set them up. */
+    boolean hasDefaults;
+
+    /** Whether the master is published as {@link SimServers#VIRTUAL}, which is monitored as well. */
+    boolean hasVirtualAddress;
+
+    boolean isSameDcOnly;
+    boolean hasEvents;
+
+    /** Whether the monitoring user may read the heartbeats of a MySQL replica. */
+    /** As during a rolling upgrade. */
+    boolean staysAtFirstLevel;
+
+    boolean showsHeartbeats = true;
+
+    /** Whether each node knows its data centre. */
+    boolean hasDeclaredNodes = true;
+
+    Duration replicaInterval = Duration.ofSeconds(1);
+    Duration blankAfter = Duration.ZERO;
+    /** Which nodes have the hooks in their configuration. */
+    IntPredicate hasHooks = node -> true;
+
+    private final Map<Hook, SimHooks.Behaviour> hooks = new EnumMap<>(Hook.class);
+
+    private Setup(String version, int servers) {
+        for (int i = 0; i < servers; i++) {
+            versions.add(version);
+            dataCentres.add(i % Network.DATA_CENTRES);
+        }
+    }
+
+    /** Lossless automatic failover, with one ACK for each commit. */
+    static Setup semiSync(String version, int servers) {
+        return new Setup(version, servers).requiredAcks(1);
+    }
+
+    /** Automatic failover with a maximum data loss of five seconds. */
+    static Setup asynchronous(String version, int servers) {
+        Setup setup = new Setup(version, servers);
+        setup.maxDataLossMillis = 5_000;
+        return setup;
+    }
+
+    Setup requiredAcks(int count) {
+        requiredAcks = count;
+        return this;
+    }
+
+    /** Semi-sync with an ordinary timeout. The replicas have it in their configuration files. */
+    Setup ackTimeout(long millis) {
+        ackTimeoutMillis = millis;
+        return this;
+    }
+
+    Setup timing(long delayMillis, long cooldownMillis) {
+        timing = new FailoverPolicy.Timing(delayMillis, timing.stallTimeoutMillis(), cooldownMillis);
+        return this;
+    }
+
+    Setup stallTimeout(long millis) {
+        timing = new FailoverPolicy.Timing(timing.delayMillis(), millis, timing.cooldownMillis());
+        return this;
+    }
+
+    Setup acksFromOtherDataCentre() {
+        acksFrom = AcksFrom.OTHER_DATA_CENTRE;
+        return this;
+    }
+
+    boolean areNeighbours(SimServer one, SimServer other) {
+        return dataCentres.get(one.index()).equals(dataCentres.get(other.index()));
+    }
+
+    Setup strict() {
+        isStrict = true;
+        return this;
+    }
+
+    Setup rebuild() {
+        canRebuild = true;
+        return this;
+    }
+
+    Setup autoRebuild() {
+        isAutoRebuild = true;
+        return rebuild();
+    }
+
+    Setup defaults() {
+        hasDefaults = true;
+        return this;
+    }
+
+    Setup manual() {
+        isAutomatic = false;
+        return this;
+    }
+
+    Setup virtualAddress() {
+        hasVirtualAddress = true;
+        return this;
+    }
+
+    /** The server's own address is not among those of the cluster. */
+    Setup unmonitored(int server) {
+        unmonitored.add(server);
+        return this;
+    }
+
+    boolean isMonitored(SimServer server) {
+        return !unmonitored.contains(server.index() + 1);
+    }
+
+    Monitoring.Kind kind() {
+        return versions.contains(SimServer.POSTGRESQL) ? Monitoring.Kind.POSTGRESQL : Monitoring.Kind.MYSQL;
+    }
+
+    Setup version(int server, String version) {
+        versions.set(server - 1, version);
+        return this;
+    }
+
+    /** Data centres are numbered from 0, like the nodes. */
+    Setup dataCentre(int server, int dataCentre) {
+        dataCentres.set(server - 1, dataCentre);
+        return this;
+    }
+
+    Setup undeclaredNodes() {
+        hasDeclaredNodes = false;
+        return this;
+    }
+
+    Setup noPromote(int server) {
+        noPromote.add(server);
+        return this;
+    }
+
+    /** The server applies with a delay of an hour, sends no ACKs, and is never promoted. */
+    Setup delayed(int server) {
+        delayed.add(server);
+        return noPromote(server);
+    }
+
+    Setup below(int server, int intermediateMaster) {
+        intermediateMasters.put(server, intermediateMaster);
+        return this;
+    }
+
+    Setup hook(Hook hook, SimHooks.Behaviour behaviour) {
+        hooks.put(hook, behaviour);
+        return this;
+    }
+
+    Set<Hook> hooks() {
+        return hooks.keySet();
+    }
+
+    Set<Hook> hooksOn(int node) {
+        Set<Hook> all = new TreeSet<>(hooks());
+        all.addAll(canRebuild ? Set.of(Hook.PRE_REBUILD, Hook.REBUILD) : Set.of());
+        return hasHooks.test(node) ? all : Set.of();
+    }
+
+    SimHooks.Behaviour behaviour(Hook hook) {
+        return Objects.requireNonNull(hooks.get(hook));
+    }
+
+    /** Whether a hook powers the master off before it is replaced. */
+    boolean hasFencingHook() {
+        return hooks.containsKey(Hook.FENCE);
+    }
+
+    /** The master has the scheduled events {@code shop.purge}, and {@code shop.off}, which is disabled. */
+    Setup events() {
+        hasEvents = true;
+        return this;
+    }
+
+    boolean sendsAcks(int server) {
+        return (requiredAcks > 0 || ackTimeoutMillis > 0)
+                && !delayed.contains(server)
+                && !intermediateMasters.containsKey(server);
+    }
+
+    @Override
+    public String toString() {
+        return "versions " + versions + ", data centres " + dataCentres + ", ACKs " + requiredAcks + " from "
+                + acksFrom + ", maximum loss "
+                + maxDataLossMillis + " ms, " + (isAutomatic ? "automatic" : "manual") + ", no-promote " + noPromote
+                + ", delayed " + delayed + ", below " + intermediateMasters + ", same DC only " + isSameDcOnly
+                + ", strict " + isStrict + ", rebuild " + canRebuild
+                + ", auto-rebuild " + isAutoRebuild + ", limit " + limit.count()
+                + ", shows heartbeats " + showsHeartbeats + ", defaults " + hasDefaults + ", events " + hasEvents
+                + ", blank after " + blankAfter
+                + ", declared nodes " + hasDeclaredNodes + ", virtual address " + hasVirtualAddress + ", unmonitored "
+                + unmonitored
+                + ", hooks " + hooks + ", ACK timeout " + ackTimeoutMillis + " ms, " + timing;
+    }
+}

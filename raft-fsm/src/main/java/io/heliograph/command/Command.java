@@ -1,5 +1,15 @@
 package io.heliograph.command;
 
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.FailoverLimit;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.LossOutcome;
+import io.heliograph.command.failover.MeasuredLoss;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.Step;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Limits;
 import io.heliograph.kv.Revision;
@@ -87,7 +97,7 @@ public sealed interface Command {
      * @param master the new master
      * @param expected reject the command unless this is the current master; null to skip the check
      * @param register whether to register an unknown alias or to reject it
-     * @param reason reason for the history; at most {@value #MAX_REASON} characters
+     * @param reason reason for the history; at most {@value Step#MAX_REASON} characters
      * @param decidedAt time on the proposing node, in milliseconds since 1970
      * @param generation promotion number assigned by the failover tool; 0 for none. The command is rejected if the
      *     cluster has a master of a higher generation, so late and repeated calls of the tool change nothing
@@ -610,9 +620,6 @@ public sealed interface Command {
         }
     }
 
-    /** Maximum length of a reason, in characters. */
-    int MAX_REASON = 1000;
-
     /** Maximum length of a caller, in characters. */
     int MAX_BY = 400;
 
@@ -628,9 +635,9 @@ public sealed interface Command {
     int MAX_SUBMIT = 500;
 
     private static void checkReason(String reason) {
-        if (reason.length() > MAX_REASON) {
+        if (reason.length() > Step.MAX_REASON) {
             throw new IllegalArgumentException(
-                    "a reason has at most " + MAX_REASON + " characters, not " + reason.length());
+                    "a reason has at most " + Step.MAX_REASON + " characters, not " + reason.length());
         }
     }
 

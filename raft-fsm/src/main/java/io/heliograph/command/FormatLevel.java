@@ -2,6 +2,8 @@ package io.heliograph.command;
 
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Message;
+import io.heliograph.command.failover.LossOutcome;
+import io.heliograph.command.failover.ServerState;
 import java.util.List;
 import java.util.Map;
 

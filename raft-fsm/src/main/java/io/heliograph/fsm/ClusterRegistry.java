@@ -1,6 +1,6 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.net.HostPort;
 import java.util.Collection;
 import java.util.Collections;

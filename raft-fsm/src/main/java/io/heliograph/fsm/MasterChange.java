@@ -1,8 +1,8 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.LossOutcome;
-import io.heliograph.command.MeasuredLoss;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.LossOutcome;
+import io.heliograph.command.failover.MeasuredLoss;
+import io.heliograph.command.failover.Step;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.List;

@@ -12,7 +12,7 @@ import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.command.Command.WithdrawMaster;
 import io.heliograph.command.Master;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.fsm.CommandResult.Done;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;

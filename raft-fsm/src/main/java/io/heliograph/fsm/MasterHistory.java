@@ -1,8 +1,8 @@
 package io.heliograph.fsm;
 
 import io.heliograph.command.Command.RecordLoss;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Step;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;

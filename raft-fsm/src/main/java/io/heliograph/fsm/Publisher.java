@@ -1,9 +1,9 @@
 package io.heliograph.fsm;
 
 import io.heliograph.command.Command.SetMaster;
-import io.heliograph.command.FailoverRestrictions;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.ServerState.Displacement;
+import io.heliograph.command.failover.FailoverRestrictions;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.ServerState.Displacement;
 import io.heliograph.fsm.CommandResult.Done;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;

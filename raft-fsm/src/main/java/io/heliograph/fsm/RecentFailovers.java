@@ -1,6 +1,6 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.FailoverLimit;
+import io.heliograph.command.failover.FailoverLimit;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;

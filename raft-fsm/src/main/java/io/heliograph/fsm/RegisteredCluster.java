@@ -1,13 +1,13 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.ClusterSettings;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Master;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.SemiSync;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.FailoverRestrictions;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.SemiSync;
 import io.heliograph.kv.Revision;
 import io.heliograph.net.HostPort;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.FailoverRestrictions.Pause;
 import io.heliograph.command.FormatLevel;
+import io.heliograph.command.failover.FailoverRestrictions.Pause;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 

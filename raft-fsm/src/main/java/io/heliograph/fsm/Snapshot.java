@@ -1,7 +1,7 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.FailoverRestrictions.Pause;
 import io.heliograph.command.KnownStore;
+import io.heliograph.command.failover.FailoverRestrictions.Pause;
 import io.heliograph.format.RecordCodec;
 import io.heliograph.format.SnapshotProto;
 import io.heliograph.kv.Entry;

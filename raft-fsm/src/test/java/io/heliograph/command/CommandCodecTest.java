@@ -8,6 +8,8 @@ import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
 import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.SubmitMasters;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Step;
 import io.heliograph.format.CommandsProto;
 import io.heliograph.kv.Entry;
 import java.util.ArrayList;

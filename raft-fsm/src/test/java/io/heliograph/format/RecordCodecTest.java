@@ -3,7 +3,7 @@ package io.heliograph.format;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.heliograph.command.LossFinding;
+import io.heliograph.command.failover.LossFinding;
 import io.heliograph.net.HostPort;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;

@@ -1,6 +1,5 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AliasedMaster;
 import io.heliograph.command.Command.PutEntry;
@@ -10,6 +9,7 @@ import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Master;
+import io.heliograph.command.failover.ClusterSettings;
 import io.heliograph.fsm.CommandResult.Done;
 import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;

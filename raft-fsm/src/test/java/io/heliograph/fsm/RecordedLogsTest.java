@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
-import io.heliograph.command.KnownServer;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Step;
 import io.heliograph.kv.Limits;
 import io.heliograph.net.HostPort;
 import java.io.IOException;
@@ -82,7 +82,7 @@ class RecordedLogsTest {
                         Map.entry(Reparent.MAX_STEPS, 100),
                         Map.entry(Monitoring.MAX_SERVERS, 50),
                         Map.entry(KnownServer.MAX_GTID_SET_LENGTH, 4_000),
-                        Map.entry(Command.MAX_REASON, 1_000),
+                        Map.entry(Step.MAX_REASON, 1_000),
                         Map.entry(Command.MAX_BY, 400),
                         Map.entry(Limits.MAX_KEY_BYTES, 512),
                         Map.entry(Limits.MAX_VALUE_BYTES, 524_288),

@@ -2,11 +2,11 @@ package io.heliograph.fsm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.KnownServer;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import org.junit.jupiter.api.Test;

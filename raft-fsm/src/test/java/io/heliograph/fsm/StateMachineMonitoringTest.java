@@ -2,10 +2,10 @@ package io.heliograph.fsm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
-import io.heliograph.command.KnownServer;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.fsm.CommandResult.Reason;
 import io.heliograph.kv.Entry;
 import io.heliograph.net.HostPort;

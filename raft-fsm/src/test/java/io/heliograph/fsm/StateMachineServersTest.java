@@ -2,13 +2,13 @@ package io.heliograph.fsm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.Step;
 import io.heliograph.net.HostPort;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;

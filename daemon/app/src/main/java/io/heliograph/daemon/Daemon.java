@@ -3,9 +3,9 @@ package io.heliograph.daemon;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
-import io.heliograph.command.FailoverLimit;
 import io.heliograph.command.FormatLevel;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.FailoverLimit;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.auth.Authenticator;
 import io.heliograph.core.auth.KnownTokens;
 import io.heliograph.core.auth.Tokens;
@@ -51,6 +51,7 @@ import io.heliograph.daemon.notify.Receiver;
 import io.heliograph.daemon.notify.Receivers;
 import io.heliograph.failover.db.client.DatabaseProbe;
 import io.heliograph.failover.model.Hook;
+import io.heliograph.failover.preflight.Preflights;
 import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.failover.runtime.NamedServers;
 import io.heliograph.fsm.RegisteredCluster;
@@ -218,6 +219,7 @@ public final class Daemon implements AutoCloseable {
                 named,
                 cluster -> undelivered(delivery, cluster),
                 deliveryCheck::problems));
+        Preflights preflights = parts.add(new Preflights(log, machine::state, controller));
         LocalNode node = new LocalNode(
                 configuration,
                 log,
@@ -238,7 +240,7 @@ public final class Daemon implements AutoCloseable {
         });
         sighup.attach(() -> reloadOnSignal(reload));
         HealthCollector health =
-                HttpApi.serve(server, node, epochs, writes, metrics, reload, reload::latest, controller, tokens);
+                HttpApi.serve(server, node, epochs, writes, metrics, reload, reload::latest, preflights, tokens);
 
         delivery.setQuorumCheck(
                 () -> log.status().lastContact(), configuration.kv().masterPrefix());

@@ -1,13 +1,13 @@
 package io.heliograph.daemon;
 
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.config.Configuration;
 import io.heliograph.core.config.Configuration.ClusterLogins;
 import io.heliograph.core.config.Configuration.DatabaseLoginFiles;
 import io.heliograph.core.config.Configuration.UserLogin;
 import io.heliograph.failover.db.client.DatabaseLogin;
 import io.heliograph.failover.db.client.ReplicationLogin;
-import io.heliograph.failover.runtime.Doctor;
+import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.failover.runtime.NamedServers;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.net.HostPort;
@@ -189,11 +189,11 @@ final class DatabaseLogins {
     }
 
     /** The users for MySQL and MariaDB that {@code topology.clusters} overrides for this cluster. */
-    Set<Doctor.User> usersOfCluster(String alias) {
-        Map<Doctor.User, Function<ClusterLogins, @Nullable UserLogin>> all = Map.of(
-                Doctor.User.MONITOR, ClusterLogins::mysql,
-                Doctor.User.ADMIN, ClusterLogins::admin,
-                Doctor.User.REPLICATION, ClusterLogins::replication);
+    Set<LiveController.User> usersOfCluster(String alias) {
+        Map<LiveController.User, Function<ClusterLogins, @Nullable UserLogin>> all = Map.of(
+                LiveController.User.MONITOR, ClusterLogins::mysql,
+                LiveController.User.ADMIN, ClusterLogins::admin,
+                LiveController.User.REPLICATION, ClusterLogins::replication);
         return all.entrySet().stream()
                 .filter(each -> user(alias, each.getValue()) != null)
                 .map(Map.Entry::getKey)

@@ -2,7 +2,7 @@ package io.heliograph.it.operations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.RelayLog;
+import io.heliograph.command.failover.RelayLog;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Operation;
 import org.junit.jupiter.api.Test;

@@ -3,12 +3,12 @@ package io.heliograph.daemon.admin;
 import static java.util.Objects.requireNonNullElse;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.heliograph.command.AcksFrom;
-import io.heliograph.command.ClusterSettings;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FailoverPolicy.Timing;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Placement;
+import io.heliograph.command.failover.AcksFrom;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.FailoverPolicy.Timing;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Placement;
 import io.heliograph.core.config.Durations;
 import io.heliograph.core.masters.Decision;
 import io.heliograph.daemon.json.InvalidField;

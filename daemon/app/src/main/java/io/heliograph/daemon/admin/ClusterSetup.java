@@ -1,9 +1,9 @@
 package io.heliograph.daemon.admin;
 
-import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.config.Suggestion;
 import io.heliograph.core.masters.Decision;
 import io.heliograph.core.masters.Intent;
@@ -14,8 +14,9 @@ import io.heliograph.failover.explain.SetupText;
 import io.heliograph.failover.model.Checklist;
 import io.heliograph.failover.model.Hook;
 import io.heliograph.failover.model.ProbeResult;
+import io.heliograph.failover.preflight.Doctor;
+import io.heliograph.failover.preflight.Preflights;
 import io.heliograph.failover.roles.SetupCheck;
-import io.heliograph.failover.runtime.Doctor;
 import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.failover.runtime.NamedServers;
 import io.heliograph.fsm.CommandResult.Reason;
@@ -44,7 +45,7 @@ import org.jspecify.annotations.Nullable;
 public record ClusterSetup(
         String nodeId,
         Supplier<ReplicatedState> state,
-        LiveController controller,
+        LiveController controller, Preflights preflights,
         WriteService service,
         NameCheck names) {
 
@@ -296,7 +297,7 @@ public record ClusterSetup(
             return outcome;
         }
         return done.with(SetupText.autoRebuildWarnings(cluster))
-                .with(controller.doctor().check(cluster, Doctor.Origin.REGISTERED, true, Set.of()).checks().stream()
+                .with(preflights.doctor().check(cluster, Doctor.Origin.REGISTERED, true, Set.of()).checks().stream()
                         .filter(check -> check.need() == Checklist.Need.REBUILD
                                 && (check.state() == Checklist.State.MISSING
                                         || check.state() == Checklist.State.WARNING))
@@ -318,7 +319,7 @@ public record ClusterSetup(
     private WriteOutcome enableAutoFailover(RegisteredCluster cluster, ClusterSettings next, boolean isForced) {
         List<String> problems = new ArrayList<>();
         try (NamedServers.Request unused = controller.named().name(cluster.alias(), next.kind(), next.servers())) {
-            WriteOutcome outcome = controller.planner().enableAutoFailover(cluster, next, isForced, service, problems);
+            WriteOutcome outcome = preflights.planner().enableAutoFailover(cluster, next, isForced, service, problems);
             if (outcome instanceof WriteOutcome.Refused refused && !problems.isEmpty()) {
                 return new WriteOutcome.Refused(refused.message(), problems);
             }
@@ -355,7 +356,7 @@ public record ClusterSetup(
             return List.of();
         }
         try (NamedServers.Request unused = controller.named().name(alias, kind, servers)) {
-            return controller
+            return preflights
                     .find(kind, List.of(), servers, List.of())
                     .join()
                     .servers()

@@ -1,17 +1,18 @@
 package io.heliograph.daemon.admin;
 
-import io.heliograph.command.AcksFrom;
-import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.AcksFrom;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.masters.Decision;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.core.masters.WriteService;
 import io.heliograph.failover.explain.SetupText;
 import io.heliograph.failover.model.Checklist;
 import io.heliograph.failover.model.ProbeResult;
-import io.heliograph.failover.runtime.Doctor.Origin;
+import io.heliograph.failover.preflight.Doctor.Origin;
+import io.heliograph.failover.preflight.Preflights;
 import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.failover.runtime.NamedServers;
 import io.heliograph.failover.topology.ServerNames;
@@ -41,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 public record Declarations(
         String nodeId,
         Supplier<ReplicatedState> state,
-        LiveController controller,
+        LiveController controller, Preflights preflights,
         WriteService service,
         ClusterSetup setup) {
 
@@ -172,7 +173,7 @@ public record Declarations(
         }
         Map<HostPort, ProbeResult> probes;
         try (NamedServers.Request unused = controller.named().name(alias, declared.kind(), servers)) {
-            probes = controller
+            probes = preflights
                     .find(declared.kind(), List.of(), servers, List.of())
                     .join()
                     .servers();
@@ -291,7 +292,7 @@ public record Declarations(
             Optional<HostPort> found =
                     published.or(() -> Optional.ofNullable(named)).or(() -> onlyWritable(declared));
             HostPort master = found.orElse(declared.servers().get(0));
-            Checklist checklist = controller
+            Checklist checklist = preflights
                     .doctor()
                     .check(
                             Declaration.cluster(alias, master, declared),
@@ -307,7 +308,7 @@ public record Declarations(
         if (!controller.kinds().contains(declared.kind())) {
             return Optional.empty();
         }
-        Map<HostPort, ProbeResult> probes = controller
+        Map<HostPort, ProbeResult> probes = preflights
                 .find(declared.kind(), List.of(), declared.servers(), List.of())
                 .join()
                 .servers();

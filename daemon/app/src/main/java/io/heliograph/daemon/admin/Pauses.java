@@ -1,9 +1,9 @@
 package io.heliograph.daemon.admin;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.SemiSync;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.SemiSync;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.core.config.Durations;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.core.masters.WriteService;

@@ -1,7 +1,7 @@
 package io.heliograph.daemon.admin;
 
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.masters.Decision;
 import io.heliograph.failover.explain.Commands;
 import io.heliograph.fsm.RegisteredCluster;

@@ -3,7 +3,7 @@ package io.heliograph.daemon.admin;
 import static java.util.Objects.requireNonNullElse;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.heliograph.command.ClusterSettings;
+import io.heliograph.command.failover.ClusterSettings;
 import io.heliograph.core.masters.Decision;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.daemon.json.InvalidField;

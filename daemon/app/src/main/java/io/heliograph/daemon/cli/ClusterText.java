@@ -1,8 +1,8 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.heliograph.command.FailoverPolicy.Timing;
-import io.heliograph.command.Rebuild;
+import io.heliograph.command.failover.FailoverPolicy.Timing;
+import io.heliograph.command.failover.Rebuild;
 import io.heliograph.core.config.Durations;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.failover.explain.RebuildText;

@@ -2,10 +2,10 @@ package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.heliograph.core.config.ConfigurationException;
-import io.heliograph.core.config.Deployment;
-import io.heliograph.core.config.Deployment.Node;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
+import io.heliograph.daemon.init.Deployment;
+import io.heliograph.daemon.init.Deployment.Node;
 import io.heliograph.daemon.node.DiskFailure;
 import io.heliograph.daemon.node.StartupException;
 import java.io.IOException;

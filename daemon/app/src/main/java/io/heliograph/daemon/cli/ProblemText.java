@@ -1,7 +1,7 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.heliograph.command.Remedy;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.daemon.cli.client.ApiClient;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.heliograph.daemon.health;
 
 import io.heliograph.command.KnownStore;
-import io.heliograph.command.Remedy;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.core.condition.Impact;

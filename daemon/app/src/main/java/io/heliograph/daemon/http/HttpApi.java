@@ -51,6 +51,7 @@ import io.heliograph.daemon.http.v1.UnsafeApi;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.metrics.Metrics;
+import io.heliograph.failover.preflight.Preflights;
 import io.heliograph.failover.runtime.LiveController;
 import java.time.InstantSource;
 import java.util.Map;
@@ -75,8 +76,9 @@ public final class HttpApi {
             Metrics metrics,
             Reload reload,
             Supplier<Configuration> reloaded,
-            LiveController controller,
+            Preflights preflights,
             KnownTokens tokens) {
+        LiveController controller = preflights.controller();
         HealthCollector health = new HealthCollector(
                 new HealthCollector.Sources(
                         node.configuration(),
@@ -95,8 +97,8 @@ public final class HttpApi {
         ClusterJson json = new ClusterJson(node, controller, health);
         DryRuns dryRuns = new DryRuns(node, controller);
         NameCheck names = new NameCheck(node::state);
-        ClusterSetup setup = new ClusterSetup(node.id(), node::state, controller, service, names);
-        Declarations declarations = new Declarations(node.id(), node::state, controller, service, setup);
+        ClusterSetup setup = new ClusterSetup(node.id(), node::state, controller, preflights, service, names);
+        Declarations declarations = new Declarations(node.id(), node::state, controller, preflights, service, setup);
         Router router = new Router();
         router.setCommonHeaders(() -> health.behindSince()
                 .map(since -> Map.of("Heliograph-Behind", since.toString()))
@@ -113,14 +115,14 @@ public final class HttpApi {
         new LeaderApi(node.log(), writes).addTo(router);
         new SnapshotsApi(node).addTo(router);
         new SettingsApi(node, setup, service, writes, json).addTo(router);
-        new UnsafeApi(node, setup, service, writes, json).addTo(router);
+        new UnsafeApi(node, setup, service, writes, json, preflights).addTo(router);
         new DeclarationsApi(node, writes, declarations).addTo(router);
-        new TopologyApi(node, controller, health).addTo(router);
-        new DoctorApi(node, controller, declarations).addTo(router);
-        new ReparentApi(node, service, writes, json).addTo(router);
-        new AbortApi(node, controller, health, service, writes, dryRuns).addTo(router);
-        new RejoinApi(node, controller, service, writes).addTo(router);
-        new RebuildApi(node, controller, service, writes).addTo(router);
+        new TopologyApi(node, controller, preflights, health).addTo(router);
+        new DoctorApi(node, preflights, declarations).addTo(router);
+        new ReparentApi(node, service, writes, json, preflights).addTo(router);
+        new AbortApi(node, controller, preflights, health, service, writes, dryRuns).addTo(router);
+        new RejoinApi(node, preflights, service, writes).addTo(router);
+        new RebuildApi(node, preflights, service, writes).addTo(router);
         new NotifyApi(node.configuration().notifications()).addTo(router);
         new PausesApi(node, service, writes, json, dryRuns).addTo(router);
         new HistoryApi(node).addTo(router);
@@ -136,7 +138,7 @@ public final class HttpApi {
         new StaticFiles().addTo(router);
         new OrchestratorRaftApi(node, members, writes).addTo(router);
         Router guarded = router.guardedBy(new ReadGuard(node));
-        new OrchestratorClustersApi(node, service, writes, controller, names).addTo(guarded);
+        new OrchestratorClustersApi(node, service, writes, controller, preflights, names).addTo(guarded);
         new OrchestratorInstancesApi(node, controller).addTo(guarded);
 
         Runnable endWaits = () -> {

@@ -1,6 +1,6 @@
 package io.heliograph.daemon.metrics;
 
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.config.Version;
 import io.heliograph.core.delivery.DeliveryMetrics;
 import io.heliograph.core.delivery.StoreStatus;

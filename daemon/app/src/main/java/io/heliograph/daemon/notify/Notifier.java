@@ -1,8 +1,8 @@
 package io.heliograph.daemon.notify;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.MeasuredLoss;
-import io.heliograph.command.Remedy;
+import io.heliograph.command.failover.MeasuredLoss;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.core.group.Empty;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.KnownServer;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.core.auth.Authenticator;
 import io.heliograph.core.auth.Tokens;
 import io.heliograph.daemon.cli.terminal.ExitCodes;

@@ -3,11 +3,11 @@ package io.heliograph.daemon.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.KnownServer;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.ServerState.Completeness;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.ServerState.Completeness;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.failover.db.client.FakeDatabase;
 import io.heliograph.failover.topology.Replicas;
@@ -160,7 +160,7 @@ class UnchangedTest {
     @Test
     void when_data_is_accepted_then_that_is_a_change_only_if_the_log_held_something_against_it() {
         String accept = "unsafe accept-data orders REPLICA --yes";
-        String runId = node.controller
+        String runId = node.preflights
                 .planner()
                 .read(cluster())
                 .orElseThrow()

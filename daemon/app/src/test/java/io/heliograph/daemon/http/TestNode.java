@@ -1,12 +1,12 @@
 package io.heliograph.daemon.http;
 
-import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverLimit;
-import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FormatLevel;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Placement;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.FailoverLimit;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Placement;
 import io.heliograph.core.auth.Authenticator;
 import io.heliograph.core.auth.KnownTokens;
 import io.heliograph.core.auth.Tokens;
@@ -38,6 +38,7 @@ import io.heliograph.failover.db.client.DatabaseProbe;
 import io.heliograph.failover.db.client.Logins;
 import io.heliograph.failover.db.client.ReplicationLogin;
 import io.heliograph.failover.model.Hook;
+import io.heliograph.failover.preflight.Preflights;
 import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.failover.runtime.NamedServers;
 import io.heliograph.fsm.RegisteredCluster;
@@ -77,6 +78,7 @@ public final class TestNode implements AutoCloseable {
     public final Client client;
     private final ApiServer server;
     public final LiveController controller;
+    public final Preflights preflights;
     private final int port;
     private final AddressResolver resolver = FakeResolver.create();
     public volatile Tokens tokensFile = Tokens.NONE;
@@ -176,8 +178,9 @@ public final class TestNode implements AutoCloseable {
                 new NamedServers(state.machine()::state),
                 cluster -> List.of(),
                 deliveryCheck::problems);
+        preflights = new Preflights(log, state.machine()::state, controller);
         health = HttpApi.serve(
-                server, node, epochs, masters, metrics, () -> reload.run(), () -> configuration, controller, tokens);
+                server, node, epochs, masters, metrics, () -> reload.run(), () -> configuration, preflights, tokens);
         delivery.start();
     }
 
@@ -278,6 +281,7 @@ public final class TestNode implements AutoCloseable {
 
     @Override
     public void close() {
+        preflights.close();
         controller.close();
         log.close();
         server.close();

@@ -3,7 +3,7 @@ package io.heliograph.daemon.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.core.delivery.StoreStatus;
 import io.heliograph.daemon.health.Health;

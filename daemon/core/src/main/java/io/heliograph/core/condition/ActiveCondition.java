@@ -1,6 +1,6 @@
 package io.heliograph.core.condition;
 
-import io.heliograph.command.Remedy;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.Condition.Severity;
 import io.heliograph.net.HostPort;
 import java.time.Instant;

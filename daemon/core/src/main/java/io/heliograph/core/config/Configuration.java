@@ -1,7 +1,7 @@
 package io.heliograph.core.config;
 
-import io.heliograph.command.FailoverLimit;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.FailoverLimit;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.layout.KeyLayout;
 import io.heliograph.core.layout.ServiceTemplate;
 import io.heliograph.kv.Owner;

@@ -135,7 +135,7 @@ public final class ConfigurationSource {
     /**
      * @param line 1 for the first line, 0 for the whole file
      */
-    void problem(int line, String key, String message) {
+    public void problem(int line, String key, String message) {
         add(new Problem(place(line), key, message));
     }
 
@@ -168,7 +168,7 @@ public final class ConfigurationSource {
                 .forEach(name -> add(new Problem("environment " + name, "", "does not override any key")));
     }
 
-    List<Problem> problems() {
+    public List<Problem> problems() {
         return problems;
     }
 

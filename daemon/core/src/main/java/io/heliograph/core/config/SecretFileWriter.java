@@ -33,7 +33,7 @@ public final class SecretFileWriter {
     }
 
     /** Like {@link #write(Path, String)}, for binary content. */
-    static void write(Path file, byte[] content) throws IOException {
+    public static void write(Path file, byte[] content) throws IOException {
         boolean isThere = Files.exists(file);
         Path target = isThere ? file.toRealPath() : file;
         Path directory = target.toAbsolutePath().getParent();

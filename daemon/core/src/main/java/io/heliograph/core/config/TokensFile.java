@@ -85,7 +85,7 @@ public final class TokensFile {
     }
 
     /** The text as a YAML value. */
-    static String quoted(String text) {
+    public static String quoted(String text) {
         return '"' + text.replace("\\", "\\\\").replace("\"", "\\\"") + '"';
     }
 

@@ -3,7 +3,7 @@ package io.heliograph.core.masters;
 import static io.heliograph.core.masters.AddressResolver.ResolvedAddresses.NONE;
 
 import io.heliograph.command.Master;
-import io.heliograph.command.Remedy;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.core.group.GroupQuery;

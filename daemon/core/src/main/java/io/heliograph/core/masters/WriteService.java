@@ -1,6 +1,5 @@
 package io.heliograph.core.masters;
 
-import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AddCluster;
 import io.heliograph.command.Command.AliasedMaster;
@@ -17,11 +16,12 @@ import io.heliograph.command.Command.SetDetectedMaster;
 import io.heliograph.command.Command.SetMaster;
 import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.command.CommandCodec;
-import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Master;
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.masters.AddressResolver.ResolvedAddresses;
 import io.heliograph.core.masters.MasterAddresses.Purpose;

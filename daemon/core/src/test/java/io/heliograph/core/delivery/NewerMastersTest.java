@@ -2,9 +2,9 @@ package io.heliograph.core.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.fakes.FakeStore;
 import io.heliograph.core.fakes.StateMachineFixture;

@@ -2,11 +2,11 @@ package io.heliograph.core.delivery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Placement;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Placement;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Impact;
 import io.heliograph.core.layout.KeyLayout;

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.awaitility.Awaitility.await;
 
-import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.Master;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Placement;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Placement;
 import io.heliograph.core.fakes.FakeClock;
 import io.heliograph.core.fakes.FakeLog;
 import io.heliograph.core.fakes.StateMachineFixture;

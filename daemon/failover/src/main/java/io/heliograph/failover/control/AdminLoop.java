@@ -1,6 +1,6 @@
 package io.heliograph.failover.control;
 
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;

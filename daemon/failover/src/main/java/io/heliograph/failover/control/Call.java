@@ -1,9 +1,9 @@
 package io.heliograph.failover.control;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.failover.db.CopyResult;
 import io.heliograph.failover.db.Inspection;
 import io.heliograph.failover.db.Operation;

@@ -1,9 +1,9 @@
 package io.heliograph.failover.control;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Reparent.Fact;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Reparent.Fact;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;

@@ -1,7 +1,7 @@
 package io.heliograph.failover.control;
 
-import io.heliograph.command.Reparent;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.MasterEvidence;
 import io.heliograph.failover.model.SemiSyncOff;

@@ -1,7 +1,7 @@
 package io.heliograph.failover.control;
 
-import io.heliograph.command.FailoverLimit;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.FailoverLimit;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.failover.model.Moment;
 import io.heliograph.failover.model.NodeContact;
 import io.heliograph.failover.model.Now;

@@ -1,8 +1,8 @@
 package io.heliograph.failover.control;
 
-import io.heliograph.command.FailoverLimit;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.FailoverLimit;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;

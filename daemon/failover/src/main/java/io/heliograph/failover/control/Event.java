@@ -1,6 +1,6 @@
 package io.heliograph.failover.control;
 
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.failover.model.Sample;
 import io.heliograph.net.HostPort;
 import java.util.Set;

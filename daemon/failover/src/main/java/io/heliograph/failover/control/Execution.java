@@ -2,10 +2,10 @@ package io.heliograph.failover.control;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Master;
-import io.heliograph.command.Remedy;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Reparent.Fact;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Reparent.Fact;
+import io.heliograph.command.failover.Step;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.explain.Advice;
@@ -330,7 +330,7 @@ final class Execution {
                 .filter(step -> !step.text().equals(fencing))
                 .toList();
         all.addAll(added);
-        String reason = publish.reason().substring(0, Math.min(publish.reason().length(), Command.MAX_REASON));
+        String reason = publish.reason().substring(0, Math.min(publish.reason().length(), Step.MAX_REASON));
         Command.SetMaster master = new Command.SetMaster(
                 alias,
                 round.cluster().prefix(),

@@ -1,8 +1,8 @@
 package io.heliograph.failover.control;
 
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Reparent.Fact;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Reparent.Fact;
+import io.heliograph.command.failover.Step;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.explain.ServerClauses;

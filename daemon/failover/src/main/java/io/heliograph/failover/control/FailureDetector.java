@@ -1,6 +1,6 @@
 package io.heliograph.failover.control;
 
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Step;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.explain.TimelineText;

@@ -1,10 +1,10 @@
 package io.heliograph.failover.control;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.KnownServer;
 import io.heliograph.command.Master;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.detect.PromotionDetector;

@@ -1,8 +1,8 @@
 package io.heliograph.failover.control;
 
-import io.heliograph.command.FailoverRestrictions;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.FailoverRestrictions;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.Verdict;
 import io.heliograph.failover.db.OrdinaryProgress;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.ClusterView;

@@ -1,6 +1,6 @@
 package io.heliograph.failover.control;
 
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;

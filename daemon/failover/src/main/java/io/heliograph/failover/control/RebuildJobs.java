@@ -1,6 +1,6 @@
 package io.heliograph.failover.control;
 
-import io.heliograph.command.RoleState;
+import io.heliograph.command.failover.RoleState;
 import io.heliograph.failover.db.Inspection;
 import io.heliograph.failover.model.RebuildJob;
 import io.heliograph.failover.model.Sample;

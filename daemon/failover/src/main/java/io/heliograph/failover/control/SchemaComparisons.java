@@ -1,8 +1,8 @@
 package io.heliograph.failover.control;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.MissingSchemas;
-import io.heliograph.command.RoleState;
+import io.heliograph.command.failover.MissingSchemas;
+import io.heliograph.command.failover.RoleState;
 import io.heliograph.failover.db.Inspection;
 import io.heliograph.failover.db.Schemas;
 import io.heliograph.failover.db.ServerStatus;

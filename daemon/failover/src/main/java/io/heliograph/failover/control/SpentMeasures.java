@@ -1,7 +1,7 @@
 package io.heliograph.failover.control;
 
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.failover.db.Inspection;
 import io.heliograph.failover.db.Measure;
 import io.heliograph.failover.db.Outcome;

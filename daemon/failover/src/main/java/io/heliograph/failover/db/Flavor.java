@@ -1,6 +1,6 @@
 package io.heliograph.failover.db;
 
-import io.heliograph.command.RelayLog;
+import io.heliograph.command.failover.RelayLog;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;

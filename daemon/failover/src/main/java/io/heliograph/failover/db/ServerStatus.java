@@ -1,6 +1,6 @@
 package io.heliograph.failover.db;
 
-import io.heliograph.command.RelayLog;
+import io.heliograph.command.failover.RelayLog;
 import io.heliograph.format.LocalOnly;
 import java.time.Duration;
 import java.util.List;

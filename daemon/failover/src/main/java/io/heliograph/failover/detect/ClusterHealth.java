@@ -1,6 +1,6 @@
 package io.heliograph.failover.detect;
 
-import io.heliograph.command.RoleState;
+import io.heliograph.command.failover.RoleState;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.detect.PromotionDetector.Detection;

@@ -1,8 +1,8 @@
 package io.heliograph.failover.explain;
 
-import io.heliograph.command.Remedy;
-import io.heliograph.command.Remedy.Action;
-import io.heliograph.command.Remedy.Action.Kind;
+import io.heliograph.command.remedy.Remedy;
+import io.heliograph.command.remedy.Remedy.Action;
+import io.heliograph.command.remedy.Remedy.Action.Kind;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.GtidSet;

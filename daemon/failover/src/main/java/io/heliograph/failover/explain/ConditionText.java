@@ -1,6 +1,6 @@
 package io.heliograph.failover.explain;
 
-import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.model.ClusterStatus;
 import io.heliograph.net.HostPort;

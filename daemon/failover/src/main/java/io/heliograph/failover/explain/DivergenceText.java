@@ -1,6 +1,6 @@
 package io.heliograph.failover.explain;
 
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.Verdict;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;
 

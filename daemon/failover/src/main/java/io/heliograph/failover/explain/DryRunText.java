@@ -1,10 +1,10 @@
 package io.heliograph.failover.explain;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverRestrictions;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.FailoverRestrictions;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.core.condition.Condition.Severity;
 import io.heliograph.failover.model.Blocker;
 import io.heliograph.failover.model.ClusterStatus;

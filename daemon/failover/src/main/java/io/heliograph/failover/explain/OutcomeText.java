@@ -1,6 +1,6 @@
 package io.heliograph.failover.explain;
 
-import io.heliograph.command.LossOutcome;
+import io.heliograph.command.failover.LossOutcome;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.net.HostPort;
 

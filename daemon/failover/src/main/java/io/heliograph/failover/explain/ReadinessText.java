@@ -1,9 +1,9 @@
 package io.heliograph.failover.explain;
 
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FailoverRestrictions;
-import io.heliograph.command.FailoverRestrictions.CooldownCause;
-import io.heliograph.command.FailoverRestrictions.Pause;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.FailoverRestrictions;
+import io.heliograph.command.failover.FailoverRestrictions.CooldownCause;
+import io.heliograph.command.failover.FailoverRestrictions.Pause;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.model.Blocker;
 import io.heliograph.failover.model.ProbeResult;

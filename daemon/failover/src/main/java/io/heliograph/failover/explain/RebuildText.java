@@ -1,7 +1,7 @@
 package io.heliograph.failover.explain;
 
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.RoleState;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.RoleState;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;

@@ -1,6 +1,6 @@
 package io.heliograph.failover.explain;
 
-import io.heliograph.command.MissingSchemas;
+import io.heliograph.command.failover.MissingSchemas;
 import io.heliograph.failover.db.MissingPrivileges;
 import io.heliograph.failover.db.Tables;
 import io.heliograph.kv.ServerText;

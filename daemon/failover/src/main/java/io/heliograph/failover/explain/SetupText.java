@@ -1,8 +1,8 @@
 package io.heliograph.failover.explain;
 
-import io.heliograph.command.ClusterSettings;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.Placement;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Placement;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;

@@ -1,9 +1,9 @@
 package io.heliograph.failover.explain;
 
-import io.heliograph.command.LossFinding;
-import io.heliograph.command.LossOutcome;
-import io.heliograph.command.MeasuredLoss;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.LossFinding;
+import io.heliograph.command.failover.LossOutcome;
+import io.heliograph.command.failover.MeasuredLoss;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.model.Hook;

@@ -1,7 +1,7 @@
 package io.heliograph.failover.model;
 
-import io.heliograph.command.Remedy;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;

@@ -1,6 +1,6 @@
 package io.heliograph.failover.model;
 
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.Monitoring;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;

@@ -1,6 +1,6 @@
 package io.heliograph.failover.model;
 
-import io.heliograph.command.Rebuild;
+import io.heliograph.command.failover.Rebuild;
 import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.fsm.ReplicatedState;

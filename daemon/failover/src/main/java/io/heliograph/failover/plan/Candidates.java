@@ -1,11 +1,11 @@
 package io.heliograph.failover.plan;
 
-import io.heliograph.command.MissingSchemas;
-import io.heliograph.command.Placement;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.MissingSchemas;
+import io.heliograph.command.failover.Placement;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.Verdict;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.MissingPrivileges;

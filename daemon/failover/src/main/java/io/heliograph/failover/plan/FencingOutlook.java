@@ -1,6 +1,6 @@
 package io.heliograph.failover.plan;
 
-import io.heliograph.command.FailoverPolicy;
+import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.failover.explain.ReadinessText;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.Hook;

@@ -1,9 +1,9 @@
 package io.heliograph.failover.plan;
 
-import io.heliograph.command.FailoverRestrictions;
-import io.heliograph.command.FailoverRestrictions.Pause;
-import io.heliograph.command.Remedy;
-import io.heliograph.command.RoleState;
+import io.heliograph.command.failover.FailoverRestrictions;
+import io.heliograph.command.failover.FailoverRestrictions.Pause;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.failover.explain.Advice;
 import io.heliograph.failover.explain.ReadinessText;
 import io.heliograph.failover.model.Blocker;

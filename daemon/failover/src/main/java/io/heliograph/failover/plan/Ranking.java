@@ -1,6 +1,6 @@
 package io.heliograph.failover.plan;
 
-import io.heliograph.command.Placement;
+import io.heliograph.command.failover.Placement;
 import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.OrdinaryProgress;

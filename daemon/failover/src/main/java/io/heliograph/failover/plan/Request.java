@@ -1,6 +1,6 @@
 package io.heliograph.failover.plan;
 
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.failover.model.Blocker.Kind;
 import io.heliograph.net.HostPort;
 import java.util.Set;

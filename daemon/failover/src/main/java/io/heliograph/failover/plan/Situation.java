@@ -1,7 +1,7 @@
 package io.heliograph.failover.plan;
 
-import io.heliograph.command.Reparent;
-import io.heliograph.command.SemiSync;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.SemiSync;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.MasterEvidence;

@@ -1,9 +1,9 @@
 package io.heliograph.failover.rebuild;
 
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.ServerState.NoLossProof;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.ServerState.NoLossProof;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.ProbeResult;

@@ -1,11 +1,11 @@
 package io.heliograph.failover.rebuild;
 
-import io.heliograph.command.Placement;
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.Rebuild.Method;
-import io.heliograph.command.Remedy;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.Placement;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.Rebuild.Method;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.Verdict;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.failover.db.CopyFacts;
 import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.GtidSet;

@@ -1,8 +1,8 @@
 package io.heliograph.failover.rebuild;
 
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.failover.db.CopyFacts;
 import io.heliograph.failover.db.CopyResult;
 import io.heliograph.failover.db.Outcome;

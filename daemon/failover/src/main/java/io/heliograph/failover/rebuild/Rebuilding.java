@@ -1,15 +1,15 @@
 package io.heliograph.failover.rebuild;
 
-import io.heliograph.command.MissingSchemas;
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.Rebuild.Phase;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.ServerState.Completeness;
-import io.heliograph.command.ServerState.NoLossProof;
-import io.heliograph.command.ServerState.Replacement;
-import io.heliograph.command.Step;
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.MissingSchemas;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.Rebuild.Phase;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.ServerState.Completeness;
+import io.heliograph.command.failover.ServerState.NoLossProof;
+import io.heliograph.command.failover.ServerState.Replacement;
+import io.heliograph.command.failover.Step;
+import io.heliograph.command.failover.Verdict;
 import io.heliograph.failover.db.CopyFacts;
 import io.heliograph.failover.db.CopyFacts.LastClone;
 import io.heliograph.failover.db.CopyResult;

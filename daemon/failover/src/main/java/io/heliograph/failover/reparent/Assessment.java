@@ -1,9 +1,9 @@
 package io.heliograph.failover.reparent;
 
-import io.heliograph.command.FailoverRestrictions.Pause;
-import io.heliograph.command.Placement;
-import io.heliograph.command.Remedy;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.FailoverRestrictions.Pause;
+import io.heliograph.command.failover.Placement;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.failover.db.MissingPrivileges;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.explain.Advice;

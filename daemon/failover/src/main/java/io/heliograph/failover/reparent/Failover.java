@@ -1,10 +1,10 @@
 package io.heliograph.failover.reparent;
 
-import io.heliograph.command.RelayLog;
-import io.heliograph.command.Remedy;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.RelayLog;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.Step;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.ServerStatus;

@@ -1,8 +1,8 @@
 package io.heliograph.failover.reparent;
 
-import io.heliograph.command.Remedy;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Reparent.Fact;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Reparent.Fact;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.failover.explain.Advice;
 import io.heliograph.failover.explain.Commands;
 import io.heliograph.failover.explain.TimelineText;

@@ -1,15 +1,15 @@
 package io.heliograph.failover.reparent;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.KnownServer;
-import io.heliograph.command.LossFinding;
-import io.heliograph.command.LossOutcome;
-import io.heliograph.command.MeasuredLoss;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.ServerState.NoLossProof;
-import io.heliograph.command.Step;
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.LossFinding;
+import io.heliograph.command.failover.LossOutcome;
+import io.heliograph.command.failover.MeasuredLoss;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.ServerState.NoLossProof;
+import io.heliograph.command.failover.Step;
+import io.heliograph.command.failover.Verdict;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.ClusterView;

@@ -1,9 +1,9 @@
 package io.heliograph.failover.reparent;
 
-import io.heliograph.command.LossFinding;
-import io.heliograph.command.LossOutcome;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.LossFinding;
+import io.heliograph.command.failover.LossOutcome;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.Step;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.explain.TimelineText;
 import io.heliograph.failover.plan.FailoverPlan;

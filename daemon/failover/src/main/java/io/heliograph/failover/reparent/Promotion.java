@@ -1,9 +1,9 @@
 package io.heliograph.failover.reparent;
 
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.SemiSync;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.SemiSync;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.explain.Advice;

@@ -1,15 +1,15 @@
 package io.heliograph.failover.reparent;
 
-import io.heliograph.command.KnownServer;
-import io.heliograph.command.LossOutcome;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Protection;
-import io.heliograph.command.SemiSync;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.ServerState.NoLossProof;
-import io.heliograph.command.ServerState.Replacement;
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.LossOutcome;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.RoleState.Protection;
+import io.heliograph.command.failover.SemiSync;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.ServerState.NoLossProof;
+import io.heliograph.command.failover.ServerState.Replacement;
+import io.heliograph.command.failover.Verdict;
 import io.heliograph.failover.model.MasterEvidence;
 import io.heliograph.failover.model.ProbeResult;
 import io.heliograph.failover.plan.Situation;

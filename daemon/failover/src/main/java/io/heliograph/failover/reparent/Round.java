@@ -1,9 +1,9 @@
 package io.heliograph.failover.reparent;
 
-import io.heliograph.command.LossOutcome;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.LossOutcome;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.Step;
 import io.heliograph.failover.explain.TimelineText;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.MasterEvidence;

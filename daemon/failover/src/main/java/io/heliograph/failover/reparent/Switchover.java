@@ -1,7 +1,7 @@
 package io.heliograph.failover.reparent;
 
-import io.heliograph.command.Remedy;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Step;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.ServerStatus;

@@ -1,9 +1,9 @@
 package io.heliograph.failover.roles;
 
-import io.heliograph.command.FailoverPolicy.AckWait;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.ServerState.Displacement;
+import io.heliograph.command.failover.FailoverPolicy.AckWait;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.ServerState.Displacement;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.ClusterView;

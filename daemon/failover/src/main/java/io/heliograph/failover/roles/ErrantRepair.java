@@ -1,8 +1,8 @@
 package io.heliograph.failover.roles;
 
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.Verdict;
 import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Operation;

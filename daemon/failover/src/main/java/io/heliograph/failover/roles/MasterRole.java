@@ -1,8 +1,8 @@
 package io.heliograph.failover.roles;
 
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.SemiSync;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.SemiSync;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.ClusterView;

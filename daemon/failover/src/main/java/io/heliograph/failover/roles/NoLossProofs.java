@@ -1,10 +1,10 @@
 package io.heliograph.failover.roles;
 
-import io.heliograph.command.LossOutcome;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.ServerState.NoLossProof;
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.LossOutcome;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.ServerState.NoLossProof;
+import io.heliograph.command.failover.Verdict;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Measure;
 import io.heliograph.failover.db.ServerStatus;

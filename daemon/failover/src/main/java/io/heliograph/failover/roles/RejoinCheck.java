@@ -1,6 +1,6 @@
 package io.heliograph.failover.roles;
 
-import io.heliograph.command.Remedy;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.explain.Advice;

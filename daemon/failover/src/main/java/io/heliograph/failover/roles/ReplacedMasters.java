@@ -1,11 +1,11 @@
 package io.heliograph.failover.roles;
 
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.ServerState.NoLossProof;
-import io.heliograph.command.ServerState.Replacement;
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.ServerState.NoLossProof;
+import io.heliograph.command.failover.ServerState.Replacement;
+import io.heliograph.command.failover.Verdict;
 import io.heliograph.failover.db.Measure;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.ServerStatus;

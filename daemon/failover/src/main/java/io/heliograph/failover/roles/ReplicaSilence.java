@@ -1,6 +1,6 @@
 package io.heliograph.failover.roles;
 
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.Moment;
 import io.heliograph.failover.model.ProbeResult;

@@ -1,7 +1,7 @@
 package io.heliograph.failover.roles;
 
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.Outcome;

@@ -1,10 +1,10 @@
 package io.heliograph.failover.roles;
 
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.RoleState.Protection;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.ServerState.Absence;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.RoleState.Protection;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.ServerState.Absence;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.Operation.Acks;

@@ -1,9 +1,9 @@
 package io.heliograph.failover.roles;
 
-import io.heliograph.command.ClusterSettings;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FailoverPolicy.AckWait;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.FailoverPolicy.AckWait;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.failover.db.Measure;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.Prerequisite.Use;

@@ -1,7 +1,7 @@
 package io.heliograph.failover.roles;
 
-import io.heliograph.command.KnownServer;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.explain.UnsafeText;
 import io.heliograph.failover.model.ProbeResult;

@@ -1,8 +1,8 @@
 package io.heliograph.failover.roles;
 
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.ServerState.Absence;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.ServerState.Absence;
 import io.heliograph.failover.db.Measure;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.ServerStatus;

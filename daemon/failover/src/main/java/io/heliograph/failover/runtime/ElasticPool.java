@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * keeps all of them alive. A {@link SynchronousQueue} gives each task to the thread that became idle last, and lets the
  * others expire.
  */
-final class ElasticPool implements Executor, AutoCloseable {
+public final class ElasticPool implements Executor, AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ElasticPool.class);
 
@@ -31,11 +31,11 @@ final class ElasticPool implements Executor, AutoCloseable {
     private final Queue<Runnable> queued = new ArrayDeque<>();
     private int running;
 
-    ElasticPool(String name, int maxRunning) {
+    public ElasticPool(String name, int maxRunning) {
         this(name, maxRunning, Duration.ofSeconds(10));
     }
 
-    ElasticPool(String name, int maxRunning, Duration keepAlive) {
+    public ElasticPool(String name, int maxRunning, Duration keepAlive) {
         this.name = name;
         this.maxRunning = maxRunning;
         this.threads = new ThreadPoolExecutor(

@@ -1,8 +1,8 @@
 package io.heliograph.failover.runtime;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverLimit;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.FailoverLimit;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.masters.WriteService;
 import io.heliograph.failover.control.Effect;
@@ -54,6 +54,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LiveController implements AutoCloseable {
 
+    /** A database user of the nodes. In lower case, it names the password file. */
+    public enum User {
+        MONITOR,
+        ADMIN,
+        REPLICATION
+    }
+
     /**
      * What the controller takes from this node's configuration.
      *
@@ -76,7 +83,7 @@ public final class LiveController implements AutoCloseable {
             Map<Monitoring.Kind, DatabaseProbe> probes,
             Supplier<Set<Monitoring.Kind>> kinds,
             Function<String, @Nullable ReplicationLogin> replication,
-            Function<String, Set<Doctor.User>> usersOfCluster,
+            Function<String, Set<User>> usersOfCluster,
             BiPredicate<String, String> hasSameLogins,
             Duration replicaInterval,
             Duration blankAfter,
@@ -93,8 +100,6 @@ public final class LiveController implements AutoCloseable {
     private final Supplier<List<String>> undeliverable;
     private final LiveEnvironment environment;
     private final EventLoop loop;
-    private final Doctor doctor;
-    private final ElasticPool preflightThreads = new ElasticPool("preflight", 64);
     private volatile List<String> lastUndeliverable = List.of();
 
     /**
@@ -116,7 +121,6 @@ public final class LiveController implements AutoCloseable {
         this.named = named;
         this.environment = new LiveEnvironment(log, machine::state, writes, settings, undelivered);
         this.loop = environment.loop();
-        this.doctor = new Doctor(log, this, settings, preflightThreads);
     }
 
     /** Whether this node's configuration has the same database logins for both aliases. */
@@ -176,16 +180,8 @@ public final class LiveController implements AutoCloseable {
         return named;
     }
 
-    public ReparentPlanner planner() {
-        return planner(true);
-    }
-
-    ReparentPlanner planner(boolean mayWrite) {
-        return new ReparentPlanner(this, settings, machine::state, preflightThreads, mayWrite);
-    }
-
-    public Doctor doctor() {
-        return doctor;
+    public Settings settings() {
+        return settings;
     }
 
     /**
@@ -217,7 +213,7 @@ public final class LiveController implements AutoCloseable {
     }
 
     /** See {@link Query.HaveClientsCancelled}. */
-    boolean haveClientsCancelled(String alias) {
+    public boolean haveClientsCancelled(String alias) {
         return loop.ask(new Query.HaveClientsCancelled(alias));
     }
 
@@ -266,7 +262,7 @@ public final class LiveController implements AutoCloseable {
     }
 
     /** See {@link Query.Names}. */
-    ServerNames names(RegisteredCluster cluster, Map<HostPort, ServerStatus> statuses) {
+    public ServerNames names(RegisteredCluster cluster, Map<HostPort, ServerStatus> statuses) {
         return loop.ask(new Query.Names(cluster, statuses));
     }
 
@@ -297,20 +293,6 @@ public final class LiveController implements AutoCloseable {
     }
 
     /**
-     * Finds the servers of a cluster. Never fails.
-     *
-     * @param kind one of {@link #kinds}
-     * @param from follows replication from these, in both directions
-     * @param monitored others that belong to the cluster in any case
-     * @param allowed others that may be probed if a discovered server reports them
-     */
-    public CompletableFuture<ServerSearch.Result> find(
-            Monitoring.Kind kind, List<HostPort> from, List<HostPort> monitored, List<HostPort> allowed) {
-        DatabaseProbe probe = Objects.requireNonNull(settings.probes().get(kind));
-        return new ServerSearch(probe::probeOnce, probe::replicas).run(from, monitored, allowed);
-    }
-
-    /**
      * The merged probe results of these nodes, for display: they need not be a majority.
      *
      * @param reports one for each node
@@ -331,7 +313,6 @@ public final class LiveController implements AutoCloseable {
 
     @Override
     public void close() {
-        preflightThreads.close();
         environment.close();
     }
 }

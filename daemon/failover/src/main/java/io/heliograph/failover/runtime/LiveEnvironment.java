@@ -1,8 +1,8 @@
 package io.heliograph.failover.runtime;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Rebuild;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Rebuild;
 import io.heliograph.core.group.GroupQuery;
 import io.heliograph.core.group.QueriesProto;
 import io.heliograph.core.group.QueryFormat;

@@ -1,6 +1,6 @@
 package io.heliograph.failover.runtime;
 
-import io.heliograph.command.Rebuild;
+import io.heliograph.command.failover.Rebuild;
 import io.heliograph.failover.db.CopyResult;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Outcome;

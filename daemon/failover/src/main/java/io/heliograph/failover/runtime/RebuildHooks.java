@@ -1,6 +1,6 @@
 package io.heliograph.failover.runtime;
 
-import io.heliograph.command.Rebuild;
+import io.heliograph.command.failover.Rebuild;
 import io.heliograph.core.process.ProgramRunner;
 import io.heliograph.core.text.SafeText;
 import io.heliograph.failover.db.CopyResult;

@@ -1,4 +1,4 @@
-/** Runs the controller against real servers: the event loop, its environment, preflight checks and discovery. */
+/** Runs the controller against real servers: the event loop and its environment. */
 @NullMarked
 package io.heliograph.failover.runtime;
 

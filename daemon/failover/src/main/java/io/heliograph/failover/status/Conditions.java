@@ -1,11 +1,11 @@
 package io.heliograph.failover.status;
 
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.Remedy;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.Step;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.core.condition.Impact;

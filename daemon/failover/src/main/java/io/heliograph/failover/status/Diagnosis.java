@@ -1,7 +1,7 @@
 package io.heliograph.failover.status;
 
-import io.heliograph.command.Remedy;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.core.condition.Condition.Severity;

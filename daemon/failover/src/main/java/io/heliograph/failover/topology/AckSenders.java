@@ -1,8 +1,8 @@
 package io.heliograph.failover.topology;
 
-import io.heliograph.command.AcksFrom;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.AcksFrom;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.failover.db.Prerequisite.Use;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.ProbeResult;

@@ -1,6 +1,6 @@
 package io.heliograph.failover.topology;
 
-import io.heliograph.command.RoleState;
+import io.heliograph.command.failover.RoleState;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.MasterEvidence.ReleasedCommits;
 import io.heliograph.failover.model.Moment;

@@ -1,11 +1,11 @@
 package io.heliograph.failover.topology;
 
-import io.heliograph.command.KnownServer;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.Verdict;
-import io.heliograph.command.Verdict.Cause;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.Verdict;
+import io.heliograph.command.failover.Verdict.Cause;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.ClusterView;

@@ -1,10 +1,10 @@
 package io.heliograph.failover.topology;
 
-import io.heliograph.command.KnownServer;
-import io.heliograph.command.MasterState.LostCommits;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.MasterState.LostCommits;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.Verdict;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Prerequisite;
 import io.heliograph.failover.db.ServerStatus;

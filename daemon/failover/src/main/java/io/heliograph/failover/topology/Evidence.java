@@ -1,6 +1,6 @@
 package io.heliograph.failover.topology;
 
-import io.heliograph.command.RoleState;
+import io.heliograph.command.failover.RoleState;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;

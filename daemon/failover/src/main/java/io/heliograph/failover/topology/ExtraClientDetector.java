@@ -1,7 +1,7 @@
 package io.heliograph.failover.topology;
 
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.Moment;

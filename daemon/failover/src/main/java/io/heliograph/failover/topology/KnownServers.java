@@ -1,7 +1,7 @@
 package io.heliograph.failover.topology;
 
-import io.heliograph.command.KnownServer;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.ClusterView;

@@ -1,14 +1,14 @@
 package io.heliograph.failover.topology;
 
-import io.heliograph.command.KnownServer;
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.RelayLog;
-import io.heliograph.command.Remedy;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.SemiSync;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.RelayLog;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.SemiSync;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.Step;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Measure;
 import io.heliograph.failover.db.Outcome;

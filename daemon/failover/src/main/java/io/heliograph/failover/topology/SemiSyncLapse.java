@@ -1,6 +1,6 @@
 package io.heliograph.failover.topology;
 
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.Moment;
 import io.heliograph.failover.model.Report;

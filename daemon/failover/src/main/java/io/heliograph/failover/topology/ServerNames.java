@@ -1,6 +1,6 @@
 package io.heliograph.failover.topology;
 
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.db.ServerStatus.Source;

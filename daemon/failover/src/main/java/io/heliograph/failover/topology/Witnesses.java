@@ -1,6 +1,6 @@
 package io.heliograph.failover.topology;
 
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.ProbeResult;
 import io.heliograph.fsm.RegisteredCluster;

@@ -2,7 +2,7 @@ package io.heliograph.failover.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.FailoverLimit;
+import io.heliograph.command.failover.FailoverLimit;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;

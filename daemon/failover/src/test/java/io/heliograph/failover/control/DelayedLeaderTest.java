@@ -2,8 +2,8 @@ package io.heliograph.failover.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.RoleState.Protection;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.RoleState.Protection;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.sim.SimServer;
 import io.heliograph.fsm.RegisteredCluster;

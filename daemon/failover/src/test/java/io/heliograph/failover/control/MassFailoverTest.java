@@ -3,12 +3,12 @@ package io.heliograph.failover.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverLimit;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.FailoverLimit;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.Inspection;
 import io.heliograph.failover.db.Outcome;

@@ -3,11 +3,11 @@ package io.heliograph.failover.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.KnownServer;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Verdict;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;

@@ -2,7 +2,7 @@ package io.heliograph.failover.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.Outcome;

@@ -3,9 +3,9 @@ package io.heliograph.failover.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.ServerStatus;

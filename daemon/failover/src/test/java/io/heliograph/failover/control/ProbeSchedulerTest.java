@@ -3,7 +3,7 @@ package io.heliograph.failover.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;

@@ -1,7 +1,7 @@
 package io.heliograph.failover.control;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Inspection;
 import io.heliograph.failover.db.Outcome;

@@ -2,14 +2,14 @@ package io.heliograph.failover.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
 import io.heliograph.command.CommandCodec;
-import io.heliograph.command.FailoverLimit;
-import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Master;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Placement;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.FailoverLimit;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Placement;
 import io.heliograph.core.fakes.StateMachineFixture;
 import io.heliograph.failover.model.ClusterStatus;
 import io.heliograph.failover.model.Moment;

@@ -2,7 +2,7 @@ package io.heliograph.failover.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.failover.model.Moment;
 import io.heliograph.net.HostPort;
 import java.time.Duration;

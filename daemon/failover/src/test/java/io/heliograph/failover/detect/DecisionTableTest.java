@@ -2,7 +2,7 @@ package io.heliograph.failover.detect;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.RoleState;
+import io.heliograph.command.failover.RoleState;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;

@@ -4,7 +4,7 @@ import static io.heliograph.testing.ReferencePage.javadoc;
 import static io.heliograph.testing.ReferencePage.markdown;
 import static io.heliograph.testing.ReferencePage.table;
 
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.Prerequisite;
 import io.heliograph.testing.ReferencePage;

@@ -2,12 +2,12 @@ package io.heliograph.failover.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Master;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Placement;
-import io.heliograph.command.RoleState;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.FailoverRestrictions;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Placement;
+import io.heliograph.command.failover.RoleState;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.ClusterView;

@@ -3,7 +3,7 @@ package io.heliograph.failover.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.failover.control.Call;
 import io.heliograph.failover.model.Hook;
 import io.heliograph.net.HostPort;

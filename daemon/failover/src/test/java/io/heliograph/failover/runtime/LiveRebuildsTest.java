@@ -3,7 +3,7 @@ package io.heliograph.failover.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.heliograph.command.Rebuild;
+import io.heliograph.command.failover.Rebuild;
 import io.heliograph.failover.db.CopyResult;
 import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.GtidSet;

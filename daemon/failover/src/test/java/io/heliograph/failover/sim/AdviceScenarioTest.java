@@ -3,8 +3,8 @@ package io.heliograph.failover.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.Remedy;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.core.condition.Impact;
 import io.heliograph.failover.explain.Advice;

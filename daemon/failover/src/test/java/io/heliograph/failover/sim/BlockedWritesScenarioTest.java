@@ -2,7 +2,7 @@ package io.heliograph.failover.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
 import java.time.Duration;
 import java.util.HashSet;

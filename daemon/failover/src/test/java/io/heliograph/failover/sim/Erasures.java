@@ -1,11 +1,11 @@
 package io.heliograph.failover.sim;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.LossFinding;
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.LossFinding;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.sim.SimServer.Transaction;
 import io.heliograph.fsm.RegisteredCluster;

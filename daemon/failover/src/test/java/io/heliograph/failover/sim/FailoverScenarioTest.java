@@ -3,10 +3,10 @@ package io.heliograph.failover.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.model.Blocker;
 import io.heliograph.failover.model.Hook;

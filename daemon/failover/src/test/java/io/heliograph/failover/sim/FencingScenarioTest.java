@@ -2,8 +2,8 @@ package io.heliograph.failover.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Step;
 import io.heliograph.failover.model.Blocker;
 import io.heliograph.failover.model.Hook;
 import io.heliograph.failover.model.Readiness;

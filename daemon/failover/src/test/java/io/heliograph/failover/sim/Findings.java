@@ -1,10 +1,10 @@
 package io.heliograph.failover.sim;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.LossFinding;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.ServerState.NoLossProof;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.LossFinding;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.ServerState.NoLossProof;
+import io.heliograph.command.failover.Step;
 import io.heliograph.failover.explain.TimelineText;
 import io.heliograph.fsm.RegisteredCluster;
 import java.util.ArrayList;

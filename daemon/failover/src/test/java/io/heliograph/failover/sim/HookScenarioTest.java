@@ -10,8 +10,8 @@ import static io.heliograph.failover.sim.SimHooks.Behaviour.SLOW;
 import static io.heliograph.failover.sim.SimHooks.Behaviour.SUCCEEDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.control.Call;
 import io.heliograph.failover.control.Effect;

@@ -2,11 +2,11 @@ package io.heliograph.failover.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.AcksFrom;
-import io.heliograph.command.LossFinding;
-import io.heliograph.command.MeasuredLoss;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.AcksFrom;
+import io.heliograph.command.failover.LossFinding;
+import io.heliograph.command.failover.MeasuredLoss;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.control.Call;
 import io.heliograph.failover.control.Effect;

@@ -1,13 +1,13 @@
 package io.heliograph.failover.sim;
 
-import io.heliograph.command.AcksFrom;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FailoverRestrictions;
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.Remedy;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.AcksFrom;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.FailoverRestrictions;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.Step;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.explain.Advice;
 import io.heliograph.failover.explain.Commands;

@@ -2,8 +2,8 @@ package io.heliograph.failover.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.MeasuredLoss;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.MeasuredLoss;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.GtidSet;

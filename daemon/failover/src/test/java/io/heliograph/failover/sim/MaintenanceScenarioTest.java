@@ -3,7 +3,7 @@ package io.heliograph.failover.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.failover.model.Blocker;
 import io.heliograph.failover.model.Readiness;
 import java.util.function.BooleanSupplier;

@@ -2,9 +2,9 @@ package io.heliograph.failover.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.FailoverLimit;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.FailoverLimit;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.control.Effect;
 import io.heliograph.failover.model.Hook;

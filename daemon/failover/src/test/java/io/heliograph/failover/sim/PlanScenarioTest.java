@@ -2,8 +2,8 @@ package io.heliograph.failover.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.KnownServer;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.KnownServer;
+import io.heliograph.command.failover.Step;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.Blocker;

@@ -1,6 +1,6 @@
 package io.heliograph.failover.sim;
 
-import io.heliograph.command.FailoverLimit;
+import io.heliograph.command.failover.FailoverLimit;
 import io.heliograph.failover.control.Call;
 import io.heliograph.failover.control.Effect;
 import io.heliograph.failover.model.Hook;

@@ -1,9 +1,9 @@
 package io.heliograph.failover.sim;
 
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.Verdict;
 import io.heliograph.fsm.RegisteredCluster;
 import java.util.HashSet;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.heliograph.failover.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
+import io.heliograph.command.failover.ClusterSettings;
 import io.heliograph.failover.control.Query;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.ReplicaList;

@@ -3,9 +3,9 @@ package io.heliograph.failover.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.Rebuild.Phase;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.Rebuild.Phase;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.CopyResult;
 import io.heliograph.failover.explain.Advice;

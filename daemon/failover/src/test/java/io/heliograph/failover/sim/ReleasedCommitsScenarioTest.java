@@ -2,9 +2,9 @@ package io.heliograph.failover.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.LossFinding;
-import io.heliograph.command.MeasuredLoss;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.LossFinding;
+import io.heliograph.command.failover.MeasuredLoss;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.fsm.MasterChange;
 import java.util.List;

@@ -4,8 +4,8 @@ import static io.heliograph.failover.sim.SimServer.MARIADB;
 import static io.heliograph.failover.sim.SimServer.MYSQL;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Verdict;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;

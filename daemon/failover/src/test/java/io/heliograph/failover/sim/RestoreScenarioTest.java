@@ -2,7 +2,7 @@ package io.heliograph.failover.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.explain.Advice;
 import io.heliograph.failover.explain.Commands;

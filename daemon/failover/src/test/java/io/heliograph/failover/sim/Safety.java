@@ -1,10 +1,10 @@
 package io.heliograph.failover.sim;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
-import io.heliograph.command.ServerState;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
+import io.heliograph.command.failover.ServerState;
+import io.heliograph.command.failover.Step;
 import io.heliograph.failover.control.Call;
 import io.heliograph.failover.control.Effect;
 import io.heliograph.failover.db.Operation;

@@ -2,10 +2,10 @@ package io.heliograph.failover.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.MissingSchemas;
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.Rebuild.Phase;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.MissingSchemas;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.Rebuild.Phase;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.Tables;
 import io.heliograph.failover.model.Blocker.Kind;

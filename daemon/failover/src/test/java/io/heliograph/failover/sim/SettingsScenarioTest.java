@@ -3,9 +3,9 @@ package io.heliograph.failover.sim;
 import static io.heliograph.failover.sim.Liveness.FAILOVER_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Step;
 import io.heliograph.failover.model.Blocker;
 import java.util.List;
 import org.junit.jupiter.api.Tag;

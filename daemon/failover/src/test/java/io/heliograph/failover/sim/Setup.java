@@ -1,9 +1,9 @@
 package io.heliograph.failover.sim;
 
-import io.heliograph.command.AcksFrom;
-import io.heliograph.command.FailoverLimit;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.AcksFrom;
+import io.heliograph.command.failover.FailoverLimit;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.failover.model.Hook;
 import java.time.Duration;
 import java.util.ArrayList;

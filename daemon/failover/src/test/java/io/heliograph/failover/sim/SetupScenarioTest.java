@@ -2,7 +2,7 @@ package io.heliograph.failover.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.RoleState.Protection;
+import io.heliograph.command.failover.RoleState.Protection;
 import io.heliograph.failover.model.Blocker;
 import io.heliograph.failover.model.Readiness;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.heliograph.failover.sim;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.failover.control.Call;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.model.Hook;

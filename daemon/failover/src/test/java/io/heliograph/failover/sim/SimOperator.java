@@ -1,14 +1,14 @@
 package io.heliograph.failover.sim;
 
-import io.heliograph.command.ClusterSettings;
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
 import io.heliograph.command.Master;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Placement;
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.Remedy;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Placement;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.control.Query;

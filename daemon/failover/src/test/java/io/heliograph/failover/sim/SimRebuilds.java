@@ -1,6 +1,6 @@
 package io.heliograph.failover.sim;
 
-import io.heliograph.command.Rebuild;
+import io.heliograph.command.failover.Rebuild;
 import io.heliograph.failover.db.CopyFacts;
 import io.heliograph.failover.db.CopyFacts.LastClone;
 import io.heliograph.failover.db.CopyResult;

@@ -2,8 +2,8 @@ package io.heliograph.failover.sim;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.FormatLevel;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.RoleState;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.RoleState;
 import io.heliograph.failover.control.Effect;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.model.ClusterStatus;

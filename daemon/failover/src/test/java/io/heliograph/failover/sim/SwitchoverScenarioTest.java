@@ -2,8 +2,8 @@ package io.heliograph.failover.sim;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Step;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;

@@ -3,8 +3,8 @@ package io.heliograph.failover.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.Step;
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.Step;
+import io.heliograph.command.failover.Verdict;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.Blocker;
 import io.heliograph.failover.model.ClusterView;

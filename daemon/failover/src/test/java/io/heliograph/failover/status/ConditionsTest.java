@@ -2,14 +2,14 @@ package io.heliograph.failover.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Master;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Remedy;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Step;
-import io.heliograph.command.Verdict;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.FailoverRestrictions;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Step;
+import io.heliograph.command.failover.Verdict;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.GtidSet;

@@ -2,10 +2,10 @@ package io.heliograph.failover.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FailoverRestrictions;
 import io.heliograph.command.Master;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.FailoverRestrictions;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.db.ServerStatus.Source;

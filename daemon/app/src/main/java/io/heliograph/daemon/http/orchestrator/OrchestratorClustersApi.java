@@ -5,10 +5,10 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.command.Command;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Step;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.core.masters.WriteService;
-import io.heliograph.core.text.OrchestratorReplacements;
 import io.heliograph.daemon.admin.NameCheck;
 import io.heliograph.daemon.admin.Pauses;
 import io.heliograph.daemon.admin.Reparents;
@@ -23,10 +23,12 @@ import io.heliograph.daemon.http.v1.PausesApi;
 import io.heliograph.daemon.http.v1.ReparentApi;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.orchestrator.OrchestratorReplacements;
 import io.heliograph.failover.explain.SetupText;
 import io.heliograph.failover.plan.Request;
+import io.heliograph.failover.preflight.Preflights;
+import io.heliograph.failover.preflight.ReparentPlanner;
 import io.heliograph.failover.runtime.LiveController;
-import io.heliograph.failover.runtime.ReparentPlanner;
 import io.heliograph.fsm.AmbiguousAddressException;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.MasterChange;
@@ -47,7 +49,7 @@ import java.util.function.Function;
  * only if this node monitors its servers.
  */
 public record OrchestratorClustersApi(
-        LocalNode node, WriteService writes, WriteHandler handler, LiveController controller, NameCheck names) {
+        LocalNode node, WriteService writes, WriteHandler handler, LiveController controller, Preflights preflights, NameCheck names) {
 
     private static final int PAGE_SIZE = 20;
     private static final int MAX_PAGE = 1_000_000;
@@ -286,7 +288,7 @@ public record OrchestratorClustersApi(
         ReparentPlanner.Plan plan;
         try {
             HostPort to = designated.equals(":") ? null : HostPort.parse(designated);
-            plan = controller.planner().plan(found.get(), Request.switchover(to, Set.of(), "graceful-master-takeover"));
+            plan = preflights.planner().plan(found.get(), Request.switchover(to, Set.of(), "graceful-master-takeover"));
         } catch (IllegalArgumentException e) {
             return OrchestratorResponses.error(String.valueOf(e.getMessage()));
         }
@@ -371,7 +373,7 @@ public record OrchestratorClustersApi(
 
     /** A long reason must not prevent a downtime. */
     private static String shortened(String reason) {
-        int end = Math.min(reason.length(), Command.MAX_REASON);
+        int end = Math.min(reason.length(), Step.MAX_REASON);
         return reason.substring(0, Character.isHighSurrogate(reason.charAt(end - 1)) ? end - 1 : end);
     }
 

@@ -1,6 +1,6 @@
 package io.heliograph.daemon.http.server;
 
-import io.heliograph.core.text.OrchestratorReplacements;
+import io.heliograph.daemon.orchestrator.OrchestratorReplacements;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -4,8 +4,8 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.heliograph.command.Command;
 import io.heliograph.command.Command.AbortReparent.Expected;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.core.masters.WriteService;
@@ -23,6 +23,7 @@ import io.heliograph.daemon.json.Range;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.failover.model.ProbeResult;
+import io.heliograph.failover.preflight.Preflights;
 import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -40,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record AbortApi(
         LocalNode node,
-        LiveController controller,
+        LiveController controller, Preflights preflights,
         HealthCollector collector,
         WriteService service,
         WriteHandler writes,
@@ -152,7 +153,7 @@ public record AbortApi(
         Monitoring monitoring = cluster.monitoringOrNull();
         return monitoring == null || !controller.kinds().contains(monitoring.kind())
                 ? Map.of()
-                : controller
+                : preflights
                         .find(monitoring.kind(), List.of(), monitoring.servers(), List.of())
                         .join()
                         .servers();

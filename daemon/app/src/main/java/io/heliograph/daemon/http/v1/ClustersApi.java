@@ -2,7 +2,7 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Command;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.auth.Caller;
 import io.heliograph.core.masters.WriteService;
 import io.heliograph.daemon.admin.ClusterSetup;

@@ -3,7 +3,7 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.heliograph.command.ClusterSettings;
+import io.heliograph.command.failover.ClusterSettings;
 import io.heliograph.core.auth.Role;
 import io.heliograph.daemon.admin.Declaration;
 import io.heliograph.daemon.admin.Declarations;

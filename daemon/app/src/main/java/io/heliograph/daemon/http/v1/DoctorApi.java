@@ -1,8 +1,8 @@
 package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.heliograph.command.ClusterSettings;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.ClusterSettings;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.daemon.admin.Declaration;
 import io.heliograph.daemon.admin.Declarations;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -17,7 +17,8 @@ import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.failover.db.OptionFile;
 import io.heliograph.failover.db.ServerNeeds;
 import io.heliograph.failover.model.Checklist;
-import io.heliograph.failover.runtime.Doctor.Origin;
+import io.heliograph.failover.preflight.Doctor.Origin;
+import io.heliograph.failover.preflight.Preflights;
 import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * {@code POST /v1/clusters/{alias}/doctor}. Like a dry run, it needs the role {@code write}, because it uses the admin
  * login; with a declaration, the role {@code admin}.
  */
-public record DoctorApi(LocalNode node, LiveController controller, Declarations declarations) {
+public record DoctorApi(LocalNode node, Preflights preflights, Declarations declarations) {
 
     @RequestSchema("checkCluster")
     record Examine(
@@ -119,7 +120,7 @@ public record DoctorApi(LocalNode node, LiveController controller, Declarations 
                 cluster.monitoring().orElseThrow(() -> HttpProblem.conflict(ClustersApi.notMonitored(cluster.alias())));
         requireMySql(cluster.alias(), monitoring.kind());
         Checklist checklist =
-                controller.doctor().check(cluster, Origin.REGISTERED, body.rebuild(), body.allowedUsers());
+                preflights.doctor().check(cluster, Origin.REGISTERED, body.rebuild(), body.allowedUsers());
         return CompletableFuture.completedFuture(
                 respond(cluster.alias(), cluster.master().address(), false, checklist));
     }

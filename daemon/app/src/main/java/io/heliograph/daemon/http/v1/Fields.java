@@ -1,6 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
 import io.heliograph.command.Command;
+import io.heliograph.command.failover.Step;
 import io.heliograph.daemon.http.server.ApiRequest;
 import io.heliograph.daemon.http.server.HttpProblem;
 import io.heliograph.daemon.http.server.Json;
@@ -40,8 +41,8 @@ final class Fields {
     /** Empty if the field is absent. */
     static String reason(@Nullable String given) {
         String reason = Objects.requireNonNullElse(given, "");
-        if (reason.length() > Command.MAX_REASON) {
-            throw invalid("reason", "has more than " + Command.MAX_REASON + " characters");
+        if (reason.length() > Step.MAX_REASON) {
+            throw invalid("reason", "has more than " + Step.MAX_REASON + " characters");
         }
         return reason;
     }

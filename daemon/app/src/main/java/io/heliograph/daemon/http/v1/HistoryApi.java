@@ -1,7 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.heliograph.command.MeasuredLoss;
+import io.heliograph.command.failover.MeasuredLoss;
 import io.heliograph.core.group.Empty;
 import io.heliograph.core.group.GroupQuery;
 import io.heliograph.core.group.QueriesProto;

@@ -1,8 +1,8 @@
 package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.heliograph.command.Reparent;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.failover.explain.TimelineText;
 import io.heliograph.fsm.MasterHistory;
 import io.heliograph.fsm.RegisteredCluster;

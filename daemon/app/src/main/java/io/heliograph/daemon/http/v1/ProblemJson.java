@@ -1,6 +1,6 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.command.Remedy;
+import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.core.condition.Condition.Severity;

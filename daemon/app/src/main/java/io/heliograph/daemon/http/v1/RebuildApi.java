@@ -3,7 +3,7 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.heliograph.command.Rebuild;
+import io.heliograph.command.failover.Rebuild;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.core.masters.WriteService;
 import io.heliograph.daemon.http.server.ApiRequest;
@@ -18,6 +18,7 @@ import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.failover.db.Schemas;
 import io.heliograph.failover.model.Blocker;
+import io.heliograph.failover.preflight.Preflights;
 import io.heliograph.failover.rebuild.RebuildCheck;
 import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.fsm.RegisteredCluster;
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * {@code POST /v1/clusters/{alias}/rebuild}: begins to replace the data of a server. That can take hours, so the
  * response does not wait: the client follows {@code rebuilds} in the cluster.
  */
-public record RebuildApi(LocalNode node, LiveController controller, WriteService service, WriteHandler writes) {
+public record RebuildApi(LocalNode node, Preflights preflights, WriteService service, WriteHandler writes) {
 
     @RequestSchema("rebuild")
     record Begin(
@@ -72,7 +73,7 @@ public record RebuildApi(LocalNode node, LiveController controller, WriteService
         ClustersApi.requireMonitored(node, alias, server);
         ClustersApi.requireMonitored(node, alias, options.donor());
         RegisteredCluster cluster = node.cluster(alias);
-        RebuildCheck check = controller
+        RebuildCheck check = preflights
                 .planner()
                 .checkRebuild(cluster, server, options)
                 .orElseThrow(

@@ -1,7 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.failover.model.Blocker;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;

@@ -17,6 +17,7 @@ import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.failover.model.Blocker;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.ProbeResult;
+import io.heliograph.failover.preflight.Preflights;
 import io.heliograph.failover.roles.RejoinCheck;
 import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.fsm.RegisteredCluster;
@@ -29,7 +30,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * {@code POST /v1/clusters/{alias}/rejoin}: asks the leader to attach a server to the master, and waits for the result.
  */
-public record RejoinApi(LocalNode node, LiveController controller, WriteService service, WriteHandler writes) {
+public record RejoinApi(LocalNode node, Preflights preflights, WriteService service, WriteHandler writes) {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
@@ -106,7 +107,7 @@ public record RejoinApi(LocalNode node, LiveController controller, WriteService 
     }
 
     private ClusterView read(RegisteredCluster cluster) {
-        return controller
+        return preflights
                 .planner()
                 .read(cluster)
                 .orElseThrow(

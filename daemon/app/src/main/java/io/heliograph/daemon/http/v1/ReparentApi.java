@@ -3,8 +3,8 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.heliograph.command.LossOutcome;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.LossOutcome;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.core.masters.WriteService;
 import io.heliograph.daemon.admin.Reparents;
@@ -26,7 +26,8 @@ import io.heliograph.failover.explain.LossSummary;
 import io.heliograph.failover.model.Blocker;
 import io.heliograph.failover.model.Hook;
 import io.heliograph.failover.plan.Request;
-import io.heliograph.failover.runtime.ReparentPlanner.Plan;
+import io.heliograph.failover.preflight.Preflights;
+import io.heliograph.failover.preflight.ReparentPlanner.Plan;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -43,7 +44,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * {@code POST /v1/clusters/{alias}/switchover} and {@code …/failover}: promotes a replica on the operator's request.
  */
-public record ReparentApi(LocalNode node, WriteService service, WriteHandler writes, ClusterJson clusters) {
+public record ReparentApi(LocalNode node, WriteService service, WriteHandler writes, ClusterJson clusters, Preflights preflights) {
 
     /** The blockers that {@code ignore} may name. A switchover never loses data. */
     private static final List<Blocker.Kind> IGNORABLE = Arrays.stream(Blocker.Kind.values())
@@ -169,7 +170,7 @@ public record ReparentApi(LocalNode node, WriteService service, WriteHandler wri
         String operation = (wanted.isFailover() ? "the failover of " : "the switchover of ") + alias;
 
         boolean isDryRun = DryRuns.isRequested(request, body.dryRun());
-        Plan plan = clusters.controller().planner().plan(cluster, wanted, allowedUsers);
+        Plan plan = preflights.planner().plan(cluster, wanted, allowedUsers);
         Summary planned = new Summary(
                 alias,
                 master,

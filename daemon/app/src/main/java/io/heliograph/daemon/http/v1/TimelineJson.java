@@ -1,7 +1,7 @@
 package io.heliograph.daemon.http.v1;
 
-import io.heliograph.command.Reparent;
-import io.heliograph.command.Step;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Step;
 import io.heliograph.daemon.admin.Reparents;
 import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.failover.explain.LossSummary;

@@ -3,7 +3,7 @@ package io.heliograph.daemon.http.v1;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.condition.Condition.Severity;
 import io.heliograph.daemon.admin.ClusterOptions;
 import io.heliograph.daemon.admin.NameCheck;
@@ -30,6 +30,7 @@ import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.ProbeResult;
 import io.heliograph.failover.plan.Candidates;
 import io.heliograph.failover.plan.Candidates.Candidate;
+import io.heliograph.failover.preflight.Preflights;
 import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.failover.runtime.NamedServers;
 import io.heliograph.failover.status.ReadTraffic;
@@ -52,7 +53,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The servers of monitored clusters: shows the nodes' probe results, and discovers servers. */
-public record TopologyApi(LocalNode node, LiveController controller, HealthCollector collector) {
+public record TopologyApi(LocalNode node, LiveController controller, Preflights preflights, HealthCollector collector) {
 
     @RequestSchema("discoverServers")
     record Discover(
@@ -141,7 +142,7 @@ public record TopologyApi(LocalNode node, LiveController controller, HealthColle
         List<HostPort> all =
                 Stream.of(from, monitored, allowed).flatMap(List::stream).toList();
         NamedServers.Request named = controller.named().name(Objects.requireNonNullElse(body.alias(), ""), kind, all);
-        return controller
+        return preflights
                 .find(kind, from, monitored, allowed)
                 .whenComplete((found, failure) -> named.close())
                 .thenApply(found ->

@@ -2,8 +2,8 @@ package io.heliograph.daemon.http.v1;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.heliograph.command.Command;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.ServerState;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.core.masters.WriteService;
 import io.heliograph.daemon.admin.ClusterSetup;
@@ -19,9 +19,10 @@ import io.heliograph.daemon.http.write.WriteHandler;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.failover.db.ErrantPreview;
+import io.heliograph.failover.preflight.Preflights;
+import io.heliograph.failover.preflight.ReparentPlanner.RepairPlan;
 import io.heliograph.failover.roles.ErrantRepair;
 import io.heliograph.failover.roles.UnsafeCheck;
-import io.heliograph.failover.runtime.ReparentPlanner.RepairPlan;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The requests of {@code heliograph unsafe}, with which the operator overrules a safety check. */
 public record UnsafeApi(
-        LocalNode node, ClusterSetup setup, WriteService service, WriteHandler writes, ClusterJson json) {
+        LocalNode node, ClusterSetup setup, WriteService service, WriteHandler writes, ClusterJson json, Preflights preflights) {
 
     private static final Duration REPAIR_TIMEOUT = Duration.ofSeconds(15);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);
@@ -71,7 +72,7 @@ public record UnsafeApi(
         boolean isDryRun = DryRuns.isRequested(request, body.dryRun());
         UnsafeCheck check = check(request, server);
         String alias = check.cluster().alias();
-        RepairPlan plan = json.controller()
+        RepairPlan plan = preflights
                 .planner()
                 .checkRepair(check.cluster(), server, isDryRun)
                 .filter(each -> each.view().isReachable(server))

@@ -4,8 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Step;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.failover.db.client.FakeDatabase;
@@ -192,7 +193,7 @@ class OrchestratorApiTest {
         assertThat(maintenanceReason()).isEqualTo("me: new?disk");
 
         // the limit falls between the two halves of the emoji
-        String start = "x".repeat(Command.MAX_REASON - "me: ".length() - 1);
+        String start = "x".repeat(Step.MAX_REASON - "me: ".length() - 1);
         node.client.get("/api/begin-downtime/db2/3311/me/" + start + "%F0%9F%98%80");
         assertThat(maintenanceReason()).isEqualTo("me: " + start);
     }

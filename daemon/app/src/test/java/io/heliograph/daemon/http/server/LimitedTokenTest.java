@@ -2,7 +2,7 @@ package io.heliograph.daemon.http.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.core.auth.Authenticator;
 import io.heliograph.core.auth.Tokens;
 import io.heliograph.daemon.http.Client.Reply;

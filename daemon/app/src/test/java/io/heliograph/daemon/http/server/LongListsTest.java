@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.heliograph.command.Command;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.kv.Entry;

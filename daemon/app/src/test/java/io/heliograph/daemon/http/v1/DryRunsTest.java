@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.server.RequestOutcome;

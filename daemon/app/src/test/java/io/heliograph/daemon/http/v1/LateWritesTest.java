@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Master;
-import io.heliograph.command.Monitoring;
+import io.heliograph.command.failover.Monitoring;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.fsm.RegisteredCluster;

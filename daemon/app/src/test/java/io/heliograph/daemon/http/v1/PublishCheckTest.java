@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.ServerState.Replacement;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.ServerState.Replacement;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.daemon.http.Trio;

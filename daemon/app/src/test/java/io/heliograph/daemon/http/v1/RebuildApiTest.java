@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.Monitoring;
-import io.heliograph.command.Rebuild;
-import io.heliograph.command.Reparent;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.Monitoring;
+import io.heliograph.command.failover.Rebuild;
+import io.heliograph.command.failover.Reparent;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.failover.db.client.FakeDatabase;

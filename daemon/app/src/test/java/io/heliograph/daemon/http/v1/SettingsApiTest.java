@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.command.Command;
-import io.heliograph.command.FailoverPolicy;
-import io.heliograph.command.FailoverRestrictions;
+import io.heliograph.command.failover.FailoverPolicy;
+import io.heliograph.command.failover.FailoverRestrictions;
 import io.heliograph.daemon.http.Client.Reply;
 import io.heliograph.daemon.http.TestNode;
 import io.heliograph.fsm.RegisteredCluster;

@@ -18,6 +18,7 @@
   </licenses>
 
   <modules>
+    <module>integration-tests/testing</module>
     <module>kv-adapters</module>
     <module>raft-fsm</module>
     <module>daemon/core</module>
@@ -110,6 +111,11 @@
       <dependency>
         <groupId>io.heliograph</groupId>
         <artifactId>heliograph-raft-fsm</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.heliograph</groupId>
+        <artifactId>heliograph-testing</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -542,8 +548,6 @@
               <configuration>
                 <compileSourceRoots>
                   <root>${project.build.testSourceDirectory}</root>
-                  <!-- helpers of all modules; a jar of them would be missing in builds without tests -->
-                  <root>${project.root}/integration-tests/src/shared/java</root>
                 </compileSourceRoots>
               </configuration>
             </execution>
@@ -673,7 +677,7 @@
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/(src/(test|fixtures)/java|generated-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:InlineMeSuggester:OFF -Xep:StatementSwitchToExpressionSwitch:OFF</arg>
+                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/(src/(test|fixtures|programs)/java|generated-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:InlineMeSuggester:OFF -Xep:StatementSwitchToExpressionSwitch:OFF</arg>
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
                 <arg>-J-XX:+UseSerialGC</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>

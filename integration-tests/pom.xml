@@ -105,6 +105,11 @@
         </exclusion>
       </exclusions>
     </dependency>
+    <dependency>
+      <groupId>io.heliograph</groupId>
+      <artifactId>heliograph-testing</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
@@ -119,8 +124,10 @@
           <execution>
             <id>default-testCompile</id>
             <configuration>
-              <!-- The contract test needs the simulation's model of a database server. -->
               <compileSourceRoots combine.children="append">
+                <!-- what bench.sh, faults.sh and traffic.sh run -->
+                <root>${project.basedir}/src/programs/java</root>
+                <!-- The contract test needs the simulation's model of a database server. -->
                 <root>${project.basedir}/../daemon/failover/src/test/java</root>
               </compileSourceRoots>
               <testIncludes>

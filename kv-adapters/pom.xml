@@ -322,5 +322,10 @@
       <artifactId>logback-classic</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>io.heliograph</groupId>
+      <artifactId>heliograph-testing</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 </project>

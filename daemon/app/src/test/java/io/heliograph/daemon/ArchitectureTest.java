@@ -91,88 +91,101 @@ class ArchitectureTest {
             kv:
             kv.consul: kv net
             kv.etcd: kv
-            kv.kubernetes: kv net
             kv.jdbc: kv net
+            kv.kubernetes: kv net
             kv.zookeeper: kv
             net:
             format:
-            command: kv net format
-            fsm: kv net format command
+            command: kv net format command.failover
+            command.failover: net command.remedy
+            command.remedy: net
+            fsm: kv net format command command.failover
             raft:
-            raft.net: kv net raft
-            raft.atomix: raft raft.net raft.atomix.log raft.atomix.membership raft.atomix.snapshot raft.atomix.server
+            raft.atomix: raft raft.atomix.log raft.atomix.membership raft.atomix.server raft.atomix.snapshot raft.net
             raft.atomix.log: raft
-            raft.atomix.membership: raft raft.net raft.atomix.log
+            raft.atomix.membership: raft raft.atomix.log raft.net
+            raft.atomix.server: raft raft.atomix.log raft.atomix.membership raft.atomix.snapshot raft.net
             raft.atomix.snapshot: raft raft.atomix.log raft.atomix.membership
-            raft.atomix.server: raft raft.net raft.atomix.log raft.atomix.membership raft.atomix.snapshot
-            core.group: format raft
+            raft.net: kv net raft
             core.auth: command fsm
-            core.config: kv kv.consul kv.etcd kv.jdbc kv.kubernetes kv.zookeeper net command raft raft.net core.auth
-                core.layout core.text
+            core.condition: net command.remedy
+            core.config: kv kv.consul kv.etcd kv.jdbc kv.kubernetes kv.zookeeper net command command.failover raft
+                raft.net core.auth core.layout core.text
+            core.delivery: kv net command command.remedy fsm raft core.condition core.group core.layout
+            core.group: format raft
             core.layout: kv net command
-            core.delivery: kv net command fsm raft core.group core.layout core.condition
-            core.stores: kv kv.consul kv.etcd kv.jdbc kv.kubernetes kv.zookeeper core.config core.layout
-                core.delivery core.text
-            daemon.node: kv net command fsm raft raft.net raft.atomix core.config core.delivery core.stores
-                daemon.metrics core.condition
-            core.masters: kv net command fsm raft core.group core.condition
-            failover.db: kv net command
-            failover.db.client: kv net failover.db
-            core.condition: command net
-            failover.model: net command fsm failover.db core.condition
-            failover.explain: kv net command fsm failover.db failover.model core.condition
-            failover.topology: net command fsm failover.db failover.model failover.explain core.condition
-            failover.detect: net command fsm failover.db failover.model failover.explain failover.topology
-                core.condition
-            failover.plan: net command fsm failover.db failover.model failover.explain failover.topology
-                core.condition
-            failover.rebuild: net command fsm failover.db failover.model failover.explain failover.topology
-                failover.plan
-            failover.roles: kv net command fsm failover.db failover.model failover.explain failover.topology
-                failover.plan failover.rebuild
-            failover.reparent: kv net command fsm failover.db failover.model failover.explain failover.topology
-                failover.plan failover.rebuild failover.roles
-            failover.status: net command fsm failover.db failover.model failover.explain failover.topology
-                failover.detect failover.plan failover.rebuild failover.roles core.condition failover.reparent
-            failover.control: kv net command fsm failover.db failover.model failover.explain failover.topology
-                failover.detect failover.plan failover.rebuild failover.roles failover.reparent failover.status
-                core.condition
-            failover.runtime: kv net command fsm raft core.group core.masters failover.db failover.db.client
-                failover.model failover.explain failover.topology failover.plan failover.rebuild failover.roles
-                failover.reparent failover.status failover.control core.condition core.process core.text
-            daemon.admin: kv net command fsm raft core.group core.auth core.config core.masters failover.model
-                failover.detect failover.explain failover.topology failover.roles failover.runtime daemon.json
-            daemon.json:
-            daemon.health: command core.condition core.config core.delivery core.group failover.explain
-                failover.model failover.runtime daemon.json fsm kv net raft
-            daemon.notify: kv net command fsm raft core.group core.config core.masters failover.explain
-                core.process core.text core.condition daemon.health
-            daemon.debug: net command fsm kv core.config failover.db failover.model failover.runtime core.text
-                core.log
-            core.process: core.text
-            daemon.metrics: kv net command fsm raft core.config core.delivery failover.model core.text
-                core.condition daemon.health
             core.log: core.config core.text
+            core.masters: kv net command command.failover command.remedy fsm raft core.condition core.group
+            core.process: core.text
+            core.stores: kv kv.consul kv.etcd kv.jdbc kv.kubernetes kv.zookeeper core.config core.delivery core.layout
+                core.text
             core.text:
-            daemon.http: core.auth core.config core.delivery core.masters failover.runtime daemon.metrics
-                daemon.http.server daemon.http.write daemon.http.v1 daemon.http.orchestrator daemon.admin daemon.debug
-                daemon.health
-            daemon.http.server: kv net fsm raft.net core.auth core.config core.masters core.text daemon.json
-            daemon.http.write: kv net command fsm raft core.group core.auth core.config core.delivery
-                failover.explain core.masters daemon.http.server daemon.json core.condition daemon.health
-            daemon.http.v1: kv net command fsm raft core.group core.auth core.config core.delivery
-                core.masters failover.db failover.model failover.explain failover.topology failover.plan
-                failover.rebuild failover.roles failover.status failover.runtime daemon.notify
-                daemon.metrics daemon.http.server daemon.http.write daemon.admin daemon.json daemon.debug
-                core.condition daemon.health
-            daemon.http.orchestrator: kv net command fsm raft core.group core.auth core.config core.masters
-                failover.db failover.model failover.explain failover.topology core.text failover.plan
-                failover.runtime daemon.http.server daemon.http.write daemon.http.v1 daemon.admin core.condition
-            daemon.cli: kv net command raft raft.net daemon core.auth core.config core.delivery daemon.node
-                failover.db failover.db.client failover.explain core.text daemon.cli.client daemon.cli.terminal
-                daemon.admin daemon.http.server daemon.json
+            failover.control: kv net command command.failover command.remedy fsm core.condition failover.db
+                failover.detect failover.explain failover.model failover.plan failover.rebuild failover.reparent
+                failover.roles failover.status failover.topology
+            failover.db: kv net command.failover
+            failover.db.client: kv net failover.db
+            failover.detect: net command command.failover fsm core.condition failover.db failover.explain failover.model
+                failover.topology
+            failover.explain: kv net command command.failover command.remedy fsm core.condition failover.db
+                failover.model
+            failover.model: net command command.failover command.remedy fsm core.condition failover.db
+            failover.plan: net command command.failover command.remedy fsm core.condition failover.db failover.explain
+                failover.model failover.topology
+            failover.preflight: kv net command command.failover fsm raft core.group core.masters failover.db
+                failover.db.client failover.explain failover.model failover.plan failover.rebuild failover.reparent
+                failover.roles failover.runtime failover.topology
+            failover.rebuild: net command command.failover command.remedy fsm failover.db failover.explain
+                failover.model failover.plan failover.topology
+            failover.reparent: kv net command command.failover command.remedy fsm failover.db failover.explain
+                failover.model failover.plan failover.rebuild failover.roles failover.topology
+            failover.roles: kv net command command.failover command.remedy fsm failover.db failover.explain
+                failover.model failover.plan failover.rebuild failover.topology
+            failover.runtime: net command command.failover fsm raft core.condition core.group core.masters core.process
+                core.text failover.control failover.db failover.db.client failover.model failover.plan failover.status
+                failover.topology
+            failover.status: net command command.failover command.remedy fsm core.condition failover.db failover.detect
+                failover.explain failover.model failover.plan failover.rebuild failover.reparent failover.roles
+                failover.topology
+            failover.topology: net command command.failover command.remedy fsm core.condition failover.db
+                failover.explain failover.model
+            daemon.admin: kv net command command.failover fsm raft core.auth core.config core.group core.masters
+                failover.detect failover.explain failover.model failover.preflight failover.roles failover.runtime
+                failover.topology daemon.json
+            daemon.cli: kv net command command.failover command.remedy raft raft.net core.auth core.config core.delivery
+                core.text failover.db failover.db.client failover.explain daemon daemon.admin daemon.cli.client
+                daemon.cli.terminal daemon.http.server daemon.init daemon.json daemon.node daemon.orchestrator
             daemon.cli.client: net raft.net core.config core.text daemon.cli.terminal
             daemon.cli.terminal: core.text
+            daemon.debug: kv net command.failover fsm core.config core.log core.text failover.db failover.model
+                failover.runtime
+            daemon.health: kv net command command.failover command.remedy fsm raft core.condition core.config
+                core.delivery core.group failover.explain failover.model failover.runtime daemon.json
+            daemon.http: core.auth core.config core.delivery core.masters failover.preflight daemon.admin daemon.debug
+                daemon.health daemon.http.orchestrator daemon.http.server daemon.http.v1 daemon.http.write
+                daemon.metrics
+            daemon.http.orchestrator: kv net command command.failover fsm raft core.auth core.condition core.config
+                core.group core.masters failover.db failover.explain failover.model failover.plan failover.preflight
+                failover.runtime failover.topology daemon.admin daemon.http.server daemon.http.v1 daemon.http.write
+                daemon.orchestrator
+            daemon.http.server: kv net fsm raft.net core.auth core.config core.masters core.text daemon.json
+                daemon.orchestrator
+            daemon.http.v1: kv net command command.failover command.remedy fsm raft core.auth core.condition core.config
+                core.delivery core.group core.masters failover.db failover.explain failover.model failover.plan
+                failover.preflight failover.rebuild failover.roles failover.runtime failover.status failover.topology
+                daemon.admin daemon.debug daemon.health daemon.http.server daemon.http.write daemon.json daemon.metrics
+                daemon.notify
+            daemon.http.write: kv net command fsm raft core.auth core.condition core.config core.delivery core.group
+                core.masters failover.explain daemon.health daemon.http.server daemon.json
+            daemon.init: kv net core.auth core.config
+            daemon.json:
+            daemon.metrics: kv net command.failover fsm raft core.condition core.config core.delivery core.text
+                failover.model daemon.health
+            daemon.node: kv net command command.remedy fsm raft raft.atomix raft.net core.condition core.config
+                core.delivery core.stores daemon.metrics
+            daemon.notify: kv net command command.failover command.remedy fsm raft core.condition core.config core.group
+                core.masters core.process core.text failover.explain daemon.health
+            daemon.orchestrator: kv core.auth core.config core.text
             """;
 
     private static JavaClasses classes = new ClassFileImporter().importClasses();
@@ -181,6 +194,7 @@ class ArchitectureTest {
     static void importMainClasses() {
         classes = new ClassFileImporter()
                 .withImportOption(new ImportOption.DoNotIncludeTests())
+                .withImportOption(location -> !location.contains("/io/heliograph/testing/"))
                 .importPackages("io.heliograph");
     }
 

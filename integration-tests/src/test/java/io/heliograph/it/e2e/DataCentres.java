@@ -21,15 +21,15 @@ import java.util.function.UnaryOperator;
 import org.awaitility.Awaitility;
 
 /** A group of three daemons, each with its own Consul. */
-final class DataCentres implements AutoCloseable {
+public final class DataCentres implements AutoCloseable {
 
-    static final List<String> IDS = List.of("dc1", "dc2", "dc3");
-    static final Duration SOON = Patience.seconds(30);
+    public static final List<String> IDS = List.of("dc1", "dc2", "dc3");
+    public static final Duration SOON = Patience.seconds(30);
 
     /** Between data centres on opposite coasts of a continent. */
-    static final Duration ROUND_TRIP = Duration.ofMillis(70);
+    public static final Duration ROUND_TRIP = Duration.ofMillis(70);
 
-    final HeliographGroup group;
+    public final HeliographGroup group;
     private final Map<String, ConsulServer> consuls;
     private final List<KeyWatcher> watchers = new ArrayList<>();
 
@@ -38,7 +38,7 @@ final class DataCentres implements AutoCloseable {
         this.consuls = consuls;
     }
 
-    static DataCentres start(UnaryOperator<GroupBuilder> settings) {
+    public static DataCentres start(UnaryOperator<GroupBuilder> settings) {
         Map<String, ConsulServer> consuls = new LinkedHashMap<>();
         try {
             GroupBuilder builder = HeliographGroup.builder().snapshotAfterFailover(Duration.ofMillis(500));
@@ -59,7 +59,7 @@ final class DataCentres implements AutoCloseable {
         }
     }
 
-    ConsulServer consul(String id) {
+    public ConsulServer consul(String id) {
         ConsulServer consul = consuls.get(id);
         if (consul == null) {
             throw new IllegalArgumentException("no data centre " + id);
@@ -67,12 +67,12 @@ final class DataCentres implements AutoCloseable {
         return consul;
     }
 
-    HeliographNode node(String id) {
+    public HeliographNode node(String id) {
         return group.node(id);
     }
 
     /** Watches a cluster in the Consul of one data centre until this is closed. */
-    KeyWatcher watch(String id, String alias) {
+    public KeyWatcher watch(String id, String alias) {
         KeyWatcher watcher = KeyWatcher.watch(consul(id), alias);
         watchers.add(watcher);
         return watcher;
@@ -81,7 +81,7 @@ final class DataCentres implements AutoCloseable {
     /**
      * Watches all clusters in the Consul and the internal store of these data centres. The caller closes the result.
      */
-    StoreReaders watchStores(List<String> ids) {
+    public StoreReaders watchStores(List<String> ids) {
         StoreReaders readers = new StoreReaders();
         for (String id : ids) {
             ConsulReader reader = ConsulReader.ofAllClusters(consul(id));
@@ -92,7 +92,7 @@ final class DataCentres implements AutoCloseable {
     }
 
     /** Waits until a node that is cut off has heard no leader, or no majority, for at least an election timeout. */
-    void awaitNoLeader(String id) {
+    public void awaitNoLeader(String id) {
         Awaitility.await(id + " without a leader")
                 .atMost(SOON)
                 .until(
@@ -102,7 +102,7 @@ final class DataCentres implements AutoCloseable {
     }
 
     /** Waits until the Consul of each of these data centres holds the master. */
-    void awaitMaster(String alias, String master, List<String> ids) {
+    public void awaitMaster(String alias, String master, List<String> ids) {
         for (String id : ids) {
             try (KeyWatcher watcher = KeyWatcher.watch(consul(id), alias)) {
                 watcher.awaitMaster(master, SOON);
@@ -110,13 +110,13 @@ final class DataCentres implements AutoCloseable {
         }
     }
 
-    void register(String alias, String master) {
+    public void register(String alias, String master) {
         group.awaitLeader()
                 .put("/v1/clusters/" + alias, Map.of("master", master))
                 .orThrow();
     }
 
-    void publish(String alias, String master) {
+    public void publish(String alias, String master) {
         group.awaitLeader()
                 .put("/v1/clusters/" + alias + "/master", Map.of("master", master))
                 .orThrow();
@@ -126,7 +126,7 @@ final class DataCentres implements AutoCloseable {
      * Commits entries of 400 KiB, and leaves the state small. A node that catches up receives the entries before and
      * after them in separate messages.
      */
-    void fillLog(HeliographNode leader, int entries) {
+    public void fillLog(HeliographNode leader, int entries) {
         for (int i = 0; i < entries; i++) {
             leader.put("/v1/kv/filler", Map.of("value", "x".repeat(400 * 1024) + i))
                     .orThrow();

@@ -8,7 +8,7 @@ import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
 
 /** Checks what every change of a master must leave behind: a history entry, and a snapshot on each node. */
-final class MasterChanges {
+public final class MasterChanges {
 
     /** The low 40 bits of a revision are the index of its log entry. */
     private static final long INDEX_MASK = (1L << 40) - 1;
@@ -21,7 +21,7 @@ final class MasterChanges {
      * @param kind published, detected, switchover or failover
      * @param to the new master, as {@code host:port}
      */
-    static void assertRecorded(HeliographGroup group, String kind, String to) {
+    public static void assertRecorded(HeliographGroup group, String kind, String to) {
         JsonNode entry = group.awaitLeader().get("/v1/history").orThrow().path(0);
         assertThat(entry.path("to").asText()).as(entry.toString()).isEqualTo(to);
         assertThat(entry.path("kind").asText()).as(entry.toString()).isEqualTo(kind);

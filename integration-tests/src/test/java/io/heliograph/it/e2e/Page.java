@@ -14,49 +14,49 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /** The web page in a browser, used through its visible controls. */
-record Page(Browser browser) implements AutoCloseable {
+public record Page(Browser browser) implements AutoCloseable {
 
     private static final int DESKTOP_WIDTH = 1280;
     private static final int PHONE_WIDTH = 390;
     private static final int HEIGHT = 844;
 
-    Page() {
+    public Page() {
         this(new Browser());
         browser.resize(DESKTOP_WIDTH, HEIGHT);
     }
 
     /** Reloads the page at the view with this fragment. */
-    void open(HeliographNode node, String fragment) {
+    public void open(HeliographNode node, String fragment) {
         browser.open("about:blank");
         browser.open(node.httpUri() + "/" + fragment);
     }
 
     /** The visible text of the first element that matches a CSS selector, on one line; empty without one. */
-    String text(String selector) {
+    public String text(String selector) {
         return browser.run("return document.querySelector(arguments[0])?.innerText ?? ''", selector)
                 .asText()
                 .replaceAll("\\s+", " ")
                 .strip();
     }
 
-    int count(String selector) {
+    public int count(String selector) {
         return browser.run("return document.querySelectorAll(arguments[0]).length", selector)
                 .asInt();
     }
 
-    void awaitText(String selector, String... parts) {
+    public void awaitText(String selector, String... parts) {
         await().atMost(DataCentres.SOON).pollDelay(Duration.ZERO).untilAsserted(() -> assertThat(text(selector))
                 .as(() -> selector + " in: " + browser.text())
                 .contains(parts));
     }
 
     /** Presses the first button or link with this label, when it is enabled. */
-    void press(String label) {
+    public void press(String label) {
         press("", label);
     }
 
     /** @param scope an XPath of the element that contains the button */
-    void press(String scope, String label) {
+    public void press(String scope, String label) {
         String xpath =
                 scope + "//*[self::button or self::a][text()[normalize-space() = '" + label + "']][not(@disabled)]";
         await().atMost(DataCentres.SOON).pollDelay(Duration.ZERO).untilAsserted(() -> assertThat(browser.run(
@@ -69,7 +69,7 @@ record Page(Browser browser) implements AutoCloseable {
     }
 
     /** Types into a field when it is visible: some dialogs open only after they have loaded their cluster. */
-    void type(String field, String text) {
+    public void type(String field, String text) {
         await().atMost(DataCentres.SOON).pollDelay(Duration.ZERO).untilAsserted(() -> assertThat(browser.run(
                                 "return document.getElementsByName(arguments[0])[0]?.checkVisibility()", field)
                         .asBoolean())
@@ -79,14 +79,14 @@ record Page(Browser browser) implements AutoCloseable {
     }
 
     /** Enters a reason, confirms the open dialog, and waits for these parts of the outcome. */
-    void confirm(String label, String reason, String... outcome) {
+    public void confirm(String label, String reason, String... outcome) {
         type("reason", reason);
         press("//dialog", label);
         awaitText("dialog [data-phase=done]", outcome);
     }
 
     /** Confirms the open dialog, and closes it after these parts of the outcome. */
-    void complete(String label, String reason, String... outcome) {
+    public void complete(String label, String reason, String... outcome) {
         confirm(label, reason, outcome);
         press("//dialog", "Close");
     }
@@ -95,7 +95,7 @@ record Page(Browser browser) implements AutoCloseable {
      * Requires that the current view has no axe-core violations, in light and in dark mode, and does not scroll
      * sideways on a phone. With {@code -Dheliograph.screenshots=true}, saves screenshots in {@code target/page}.
      */
-    void inspect(String name) {
+    public void inspect(String name) {
         browser.setColorScheme("light");
         assertAccessible(name);
         showAtWidth(name + "-light", DESKTOP_WIDTH);

@@ -35,12 +35,12 @@ import java.util.stream.Stream;
  * documentation asks for. Nodes, replicas and applications reach a server through a relay, which is its network; the
  * test's own statements bypass that. Servers are numbered from 1, the initial master.
  */
-final class RelayedServers implements AutoCloseable {
+public final class RelayedServers implements AutoCloseable {
 
     /** The user with which Heliograph repoints replicas. */
-    static final String REPLICATION_USER = "replicator";
+    public static final String REPLICATION_USER = "replicator";
 
-    enum Product {
+    public enum Product {
         MARIADB,
         MYSQL_8_4
     }
@@ -53,23 +53,23 @@ final class RelayedServers implements AutoCloseable {
     private List<String> options = List.of();
 
     /** Precedes the command line of each MariaDB server. */
-    List<String> commandPrefix = List.of();
+    public List<String> commandPrefix = List.of();
 
     /**
      * Whether {@link #address} is the server's own, so that its {@link #network} has no effect. Set it before
      * {@link #start}.
      */
-    boolean bypassesRelays;
+    public boolean bypassesRelays;
 
     /** Of each MariaDB server. Set it before {@link #start}. */
-    Series series = Series.INSTALLED;
+    public Series series = Series.INSTALLED;
 
-    RelayedServers(Product product) {
+    public RelayedServers(Product product) {
         this.product = product;
     }
 
     /** @param extraOptions for the command line of each server */
-    void start(int count, String... extraOptions) throws SQLException, IOException {
+    public void start(int count, String... extraOptions) throws SQLException, IOException {
         options = List.of(extraOptions);
         List<RealServer> processes = Concurrently.start(IntStream.rangeClosed(1, count)
                 .<Supplier<RealServer>>mapToObj(number -> () -> launch(number))
@@ -150,42 +150,42 @@ final class RelayedServers implements AutoCloseable {
         return servers.get(number - 1);
     }
 
-    String either(String mariaDb, String mySql) {
+    public String either(String mariaDb, String mySql) {
         return product == Product.MARIADB ? mariaDb : mySql;
     }
 
-    RealServer process(int number) {
+    public RealServer process(int number) {
         return server(number).process();
     }
 
-    TcpRelay network(int number) {
+    public TcpRelay network(int number) {
         return relays.get(number - 1);
     }
 
-    String address(int number) {
+    public String address(int number) {
         return bypassesRelays
                 ? server(number).address()
                 : "127.0.0.1:" + network(number).port();
     }
 
-    List<String> addresses() {
+    public List<String> addresses() {
         return IntStream.rangeClosed(1, servers.size()).mapToObj(this::address).toList();
     }
 
     /** For applications. */
-    List<String> jdbcUrls() {
+    public List<String> jdbcUrls() {
         return IntStream.rangeClosed(1, servers.size())
                 .mapToObj(number -> server(number).url().replace(server(number).address(), address(number)))
                 .toList();
     }
 
     /** For an application that a firewall admits while the {@link #network} is frozen. */
-    List<String> directJdbcUrls() {
+    public List<String> directJdbcUrls() {
         return servers.stream().map(Server::url).toList();
     }
 
     /** The section {@code topology} of a node's configuration. */
-    static Map<String, Object> topology() {
+    public static Map<String, Object> topology() {
         Map<String, Object> login = new HashMap<>(MariaDbReplicas.login(MariaDbReplicas.ADMIN));
         login.put("trust-server-keys", true);
 
@@ -193,19 +193,19 @@ final class RelayedServers implements AutoCloseable {
     }
 
     /** Sends SIGKILL. Afterwards, its address refuses connections. */
-    void kill(int number) {
+    public void kill(int number) {
         server(number).process().stop();
         network(number).close();
     }
 
     /** Sends SIGSTOP, and silences its address, as if its host had lost power. */
-    void silence(int number) {
+    public void silence(int number) {
         server(number).process().pause();
         network(number).freeze();
     }
 
     /** Starts a killed server, and returns when its address accepts connections. */
-    void startAgain(int number) {
+    public void startAgain(int number) {
         server(number).process().startWithoutWaiting();
         await("server " + number)
                 .atMost(Patience.seconds(90))
@@ -216,7 +216,7 @@ final class RelayedServers implements AutoCloseable {
     }
 
     /** Replaces a server with one that has no source, as if restored from a backup that predates every transaction. */
-    void restore(int number) throws SQLException, IOException {
+    public void restore(int number) throws SQLException, IOException {
         kill(number);
         server(number).process().close();
         // it would skip the transactions that have its own server_id
@@ -226,7 +226,7 @@ final class RelayedServers implements AutoCloseable {
     }
 
     /** Leaves a replica with its data and position, but without its binary logs, as after a clone or a restore. */
-    void eraseBinaryLogs(int number) throws SQLException {
+    public void eraseBinaryLogs(int number) throws SQLException {
         if (product == Product.MARIADB) {
             run(number, "stop replica sql_thread", "reset master", "start replica sql_thread");
         } else {
@@ -235,19 +235,19 @@ final class RelayedServers implements AutoCloseable {
         }
     }
 
-    Connection connect(int number) throws SQLException {
+    public Connection connect(int number) throws SQLException {
         return DriverManager.getConnection(
                 server(number).url(), server(number).user(), server(number).password());
     }
 
     /** Connects to another port of the server. */
-    Connection connect(int number, int port) throws SQLException {
+    public Connection connect(int number, int port) throws SQLException {
         Server server = server(number);
         return DriverManager.getConnection(
                 server.url().replace(server.address(), "127.0.0.1:" + port), server.user(), server.password());
     }
 
-    void run(int number, String... statements) throws SQLException {
+    public void run(int number, String... statements) throws SQLException {
         try (Connection connection = connect(number);
                 Statement statement = connection.createStatement()) {
             for (String each : statements) {
@@ -257,7 +257,7 @@ final class RelayedServers implements AutoCloseable {
     }
 
     /** For a server whose databases a clone has dropped. */
-    void runWithoutDatabase(int number, String sql) throws SQLException {
+    public void runWithoutDatabase(int number, String sql) throws SQLException {
         Server server = server(number);
         try (Connection connection = DriverManager.getConnection(
                         server.url().replaceFirst("/\\w+(?=\\?|$)", "/"), server.user(), server.password());
@@ -267,7 +267,7 @@ final class RelayedServers implements AutoCloseable {
     }
 
     /** Returns the first column of the first row; empty if there is no row. */
-    String query(int number, String sql) throws SQLException {
+    public String query(int number, String sql) throws SQLException {
         try (Connection connection = connect(number);
                 Statement statement = connection.createStatement();
                 ResultSet result = statement.executeQuery(sql)) {
@@ -276,7 +276,7 @@ final class RelayedServers implements AutoCloseable {
     }
 
     /** Returns a column of {@code SHOW REPLICA STATUS}, by MySQL's name; empty for a server without a source. */
-    String replicaStatus(int number, String column) throws SQLException {
+    public String replicaStatus(int number, String column) throws SQLException {
         try (Connection connection = connect(number);
                 Statement statement = connection.createStatement();
                 ResultSet result = statement.executeQuery("show replica status")) {

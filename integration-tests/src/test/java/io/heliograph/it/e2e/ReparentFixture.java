@@ -33,20 +33,20 @@ import org.junit.jupiter.api.io.TempDir;
  * Three MariaDB servers, and three nodes that monitor them and may reparent them. Servers are numbered from 1, the
  * initial master.
  */
-abstract class ReparentFixture {
+public abstract class ReparentFixture {
 
-    static final Duration SOON = Patience.seconds(30);
+    public static final Duration SOON = Patience.seconds(30);
 
     @RegisterExtension
-    static final SharedGroup NODES = new SharedGroup(ReparentFixture::nodes);
+    public static final SharedGroup NODES = new SharedGroup(ReparentFixture::nodes);
 
     @TempDir
-    Path directory;
+    public Path directory;
 
-    MariaDbReplicas databases;
-    HeliographGroup group;
+    public MariaDbReplicas databases;
+    public HeliographGroup group;
 
-    static GroupBuilder nodes() {
+    public static GroupBuilder nodes() {
         return HeliographGroup.builder()
                 .snapshotAfterFailover(Duration.ofMillis(500))
                 .topology(Map.of(
@@ -80,53 +80,53 @@ abstract class ReparentFixture {
         }
     }
 
-    String address(int number) {
+    public String address(int number) {
         return databases.server(number).address();
     }
 
-    List<String> addresses() {
+    public List<String> addresses() {
         return IntStream.rangeClosed(1, 3).mapToObj(this::address).toList();
     }
 
-    Connection connect(int number) throws SQLException {
+    public Connection connect(int number) throws SQLException {
         return DriverManager.getConnection(
                 databases.server(number).jdbcUrl(),
                 databases.server(number).user(),
                 databases.server(number).password());
     }
 
-    String query(int number, String sql) throws SQLException {
+    public String query(int number, String sql) throws SQLException {
         return databases.query(number, sql);
     }
 
-    WritingApplication application() throws SQLException {
+    public WritingApplication application() throws SQLException {
         return WritingApplication.start(IntStream.rangeClosed(1, 3)
                 .mapToObj(number -> databases.server(number).jdbcUrl())
                 .toList());
     }
 
-    JsonNode topology() {
+    public JsonNode topology() {
         return topology(group.awaitLeader());
     }
 
-    static JsonNode topology(HeliographNode node) {
+    public static JsonNode topology(HeliographNode node) {
         return node.get("/v1/clusters/orders/topology").body();
     }
 
-    int master() {
+    public int master() {
         return addresses().indexOf(topology().path("master").asText()) + 1;
     }
 
-    JsonResponse switchover(Map<String, Object> body) {
+    public JsonResponse switchover(Map<String, Object> body) {
         return group.awaitLeader().post("/v1/clusters/orders/switchover", body);
     }
 
-    JsonResponse failover(Map<String, Object> body) {
+    public JsonResponse failover(Map<String, Object> body) {
         return group.awaitLeader().post("/v1/clusters/orders/failover", body);
     }
 
     /** The blockers of a switchover to this server, as JSON text, from a dry run. */
-    String switchoverBlockers(int candidate) {
+    public String switchoverBlockers(int candidate) {
         return switchover(Map.of("candidate", address(candidate), "dryRun", true))
                 .orThrow()
                 .path("blockers")
@@ -134,22 +134,22 @@ abstract class ReparentFixture {
     }
 
     /** The blockers of a failover, as JSON text, from a dry run. */
-    String failoverBlockers() {
+    public String failoverBlockers() {
         return failover(Map.of("dryRun", true)).orThrow().path("blockers").toString();
     }
 
-    void awaitReparentDone(HeliographNode node) {
+    public void awaitReparentDone(HeliographNode node) {
         await("the reparent to complete").atMost(SOON).untilAsserted(() -> assertThat(
                         topology(node).path("lastOperation").path("phase").asText("done"))
                 .as(() -> topology(node) + node.lastLines())
                 .isEqualTo("done"));
     }
 
-    void replicateSemiSynchronously() throws SQLException {
+    public void replicateSemiSynchronously() throws SQLException {
         replicateSemiSynchronously(1);
     }
 
-    void replicateSemiSynchronously(int master) throws SQLException {
+    public void replicateSemiSynchronously(int master) throws SQLException {
         databases.run(
                 master,
                 "set global rpl_semi_sync_master_timeout = 86400000",
@@ -167,7 +167,7 @@ abstract class ReparentFixture {
     }
 
     /** As the leader assesses it now; the status can be a round older. */
-    JsonNode readiness() {
+    public JsonNode readiness() {
         return failover(Map.of("dryRun", true)).orThrow().path("readiness");
     }
 
@@ -175,7 +175,7 @@ abstract class ReparentFixture {
      * Waits until the leader says that it would fail over to this server, and that servers in maintenance may be
      * stopped.
      */
-    void awaitReady(int candidate) {
+    public void awaitReady(int candidate) {
         await("readiness").atMost(SOON).untilAsserted(() -> {
             JsonNode readiness = readiness();
             assertThat(readiness.path("automatic").asBoolean()).isTrue();
@@ -184,18 +184,18 @@ abstract class ReparentFixture {
         });
     }
 
-    CliResult cli(String... arguments) {
+    public CliResult cli(String... arguments) {
         return Distribution.cli(
                 List.of(arguments),
                 Map.of("HELIOGRAPH_ENDPOINTS", group.awaitLeader().httpUri().toString()));
     }
 
-    JsonNode headline() {
+    public JsonNode headline() {
         return group.awaitLeader().get("/v1/status").body().path("headline");
     }
 
     /** Runs a command line as an operator would type it, and requires exit code 0. */
-    void runInShell(String command) {
+    public void runInShell(String command) {
         CliResult result = Distribution.run(
                 List.of("sh", "-c", command),
                 Map.of(
@@ -209,7 +209,7 @@ abstract class ReparentFixture {
     }
 
     /** As the documentation asks for. */
-    void configureReadOnlyStart(int server) throws SQLException, IOException {
+    public void configureReadOnlyStart(int server) throws SQLException, IOException {
         Files.writeString(
                 Path.of(query(server, "select @@global.init_file")),
                 "set global read_only = 1;\n",

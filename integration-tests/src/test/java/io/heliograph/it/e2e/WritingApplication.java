@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /** Inserts numbered rows, one after the other, into the server that accepts them. */
-final class WritingApplication implements AutoCloseable {
+public final class WritingApplication implements AutoCloseable {
 
     /** Gaps between two writes are recorded if they are longer than this. */
     private static final Duration PAUSE = Duration.ofMillis(50);
@@ -39,12 +39,12 @@ final class WritingApplication implements AutoCloseable {
         this.servers = servers;
     }
 
-    static WritingApplication start(List<String> servers) throws SQLException {
+    public static WritingApplication start(List<String> servers) throws SQLException {
         return start(servers, 1);
     }
 
     /** @param clients the number of connections that write concurrently */
-    static WritingApplication start(List<String> servers, int clients) throws SQLException {
+    public static WritingApplication start(List<String> servers, int clients) throws SQLException {
         WritingApplication application = new WritingApplication(servers);
         try (Connection connection = application.connect(0);
                 Statement statement = connection.createStatement()) {
@@ -103,31 +103,31 @@ final class WritingApplication implements AutoCloseable {
     }
 
     /** While it is throttled, each client writes at most ten rows a second, and no pauses are recorded. */
-    void setThrottled(boolean throttled) {
+    public void setThrottled(boolean throttled) {
         isThrottled = throttled;
     }
 
-    synchronized Set<Integer> acknowledged() {
+    public synchronized Set<Integer> acknowledged() {
         return Set.copyOf(acknowledged);
     }
 
-    synchronized List<Long> pauses() {
+    public synchronized List<Long> pauses() {
         return List.copyOf(pauses);
     }
 
     /** The time from the last write on the previous master to the first on the current one. */
-    synchronized Duration outage() {
+    public synchronized Duration outage() {
         return outage;
     }
 
-    void awaitWrites(int count) {
+    public void awaitWrites(int count) {
         int before = acknowledged().size();
         await(count + " writes")
                 .atMost(Patience.seconds(20))
                 .until(() -> acknowledged().size() >= before + count);
     }
 
-    Set<Integer> rowsOf(int server) throws SQLException {
+    public Set<Integer> rowsOf(int server) throws SQLException {
         Set<Integer> rows = new HashSet<>();
         try (Connection connection = connect(server);
                 Statement statement = connection.createStatement();
@@ -140,13 +140,13 @@ final class WritingApplication implements AutoCloseable {
     }
 
     /** Acknowledged rows that a server lacks. AssertJ would compare each row with all others. */
-    Set<Integer> missingOn(int server) throws SQLException {
+    public Set<Integer> missingOn(int server) throws SQLException {
         Set<Integer> missing = new HashSet<>(acknowledged());
         missing.removeAll(rowsOf(server));
         return missing;
     }
 
-    void stop() throws InterruptedException {
+    public void stop() throws InterruptedException {
         isStopped = true;
         for (Thread client : clients) {
             client.join();

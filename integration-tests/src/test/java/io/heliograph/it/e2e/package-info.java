@@ -1,4 +1,4 @@
-/** End-to-end tests: groups of real daemons with real stores, observed from outside. */
+/** What the end-to-end tests share. They run real daemons and stores, and have a package for each feature. */
 @NullMarked
 package io.heliograph.it.e2e;
 

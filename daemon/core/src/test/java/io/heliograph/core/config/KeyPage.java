@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class KeyPage {
 
     private static final Path RECORDS =
-            Path.of("src", "main", "java", "io", "heliograph", "daemon", "config", "Configuration.java");
+            Path.of("src", "main", "java", "io", "heliograph", "core", "config", "Configuration.java");
     private static final int STORE_TYPES = Configuration.Store.class.getPermittedSubclasses().length;
     private static final Pattern COMMENT =
             Pattern.compile("(?s)/\\*\\*((?:(?!\\*/).)*)\\*/\\s*(?:public |default )?(?:record|String) (\\w+)");

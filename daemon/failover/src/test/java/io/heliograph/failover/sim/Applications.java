@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
  * The applications of all data centres. They connect to the master that their own data centre's store names, and keep a
  * connection until it fails, however long ago the store named another server.
  */
-final class Applications {
+public final class Applications {
 
     /** One application writes in each period. */
-    static final long WRITE_MILLIS = 100;
+    public static final long WRITE_MILLIS = 100;
 
     private static final long CLIENT_TIMEOUT_MILLIS = 10_000;
 
@@ -39,17 +39,17 @@ final class Applications {
     private @Nullable SimServer lastAckServer;
 
     /** After this time, the applications' driver cancels a commit; 0 for never. */
-    long queryTimeoutMillis;
+    public long queryTimeoutMillis;
 
     /** While set, the applications do not write. */
-    boolean isIdle;
+    public boolean isIdle;
 
     Applications(Simulation sim) {
         this.sim = sim;
     }
 
     /** The master that a data centre's store names; null if its keys are blank. */
-    @Nullable
+    public @Nullable
     HostPort published(int dataCentre) {
         return clients.get(dataCentre).published;
     }
@@ -64,17 +64,17 @@ final class Applications {
     }
 
     /** The hosts that a data centre's store has named, oldest first; an empty string stands for blank keys. */
-    List<String> seenHosts(int dataCentre) {
+    public List<String> seenHosts(int dataCentre) {
         return clients.get(dataCentre).seenHosts;
     }
 
     /** The server that has acknowledged a write within the last second; null for none. */
-    @Nullable
+    public @Nullable
     SimServer servedBy() {
         return sim.now() - lastAckTime <= 1_000 ? lastAckServer : null;
     }
 
-    long lastAckTime() {
+    public long lastAckTime() {
         return lastAckTime;
     }
 

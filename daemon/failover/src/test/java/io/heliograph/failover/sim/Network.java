@@ -8,9 +8,9 @@ import java.util.stream.Stream;
  * Which hosts can exchange packets. Each data centre has a node and an application. Partitions overlap, and heal one by
  * one.
  */
-final class Network {
+public final class Network {
 
-    static final int DATA_CENTRES = 3;
+    public static final int DATA_CENTRES = 3;
 
     private static final int HOSTS = 2 * DATA_CENTRES + SimServers.MAX_SERVERS;
 
@@ -21,23 +21,23 @@ final class Network {
         this.serverDataCentres = serverDataCentres;
     }
 
-    static int host(SimNode node) {
+    public static int host(SimNode node) {
         return node.index();
     }
 
-    static int host(SimServer server) {
+    public static int host(SimServer server) {
         return 2 * DATA_CENTRES + server.index();
     }
 
-    static int application(int dataCentre) {
+    public static int application(int dataCentre) {
         return DATA_CENTRES + dataCentre;
     }
 
-    int dataCentreOf(int host) {
+    public int dataCentreOf(int host) {
         return host < 2 * DATA_CENTRES ? host % DATA_CENTRES : serverDataCentres.get(host - 2 * DATA_CENTRES);
     }
 
-    boolean isConnected(int one, int other) {
+    public boolean isConnected(int one, int other) {
         return delivers(one, other) && delivers(other, one);
     }
 
@@ -49,29 +49,29 @@ final class Network {
      * Drops the packets of one direction, so that a statement can arrive without its response. Returns the action that
      * heals this.
      */
-    Runnable cutOneWay(int from, int to) {
+    public Runnable cutOneWay(int from, int to) {
         cuts[from][to]++;
         return () -> cuts[from][to]--;
     }
 
     /** Drops all packets between two hosts, and returns the action that heals this. */
-    Runnable cut(int one, int other) {
+    public Runnable cut(int one, int other) {
         return cut(List.of(one), List.of(other));
     }
 
     /** Drops all packets between two sets of hosts, and returns the action that heals this. */
-    Runnable cut(List<Integer> some, List<Integer> others) {
+    public Runnable cut(List<Integer> some, List<Integer> others) {
         change(some, others, 1);
         return () -> change(some, others, -1);
     }
 
     /** Separates these hosts from all others. */
-    Runnable isolate(List<Integer> some) {
+    public Runnable isolate(List<Integer> some) {
         return cut(some, hosts().filter(host -> !some.contains(host)).toList());
     }
 
     /** Separates a data centre, with its node, its servers and its application, from the others. */
-    Runnable isolateDataCentre(int dataCentre) {
+    public Runnable isolateDataCentre(int dataCentre) {
         return isolate(hosts().filter(host -> dataCentreOf(host) == dataCentre).toList());
     }
 

@@ -2,6 +2,7 @@ package io.heliograph.failover.sim;
 
 import io.heliograph.failover.sim.SimServer.Backup;
 import io.heliograph.failover.sim.SimServer.Transaction;
+import io.heliograph.failover.sim.check.Promotions;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -12,17 +13,17 @@ import org.jspecify.annotations.Nullable;
  * What another failover tool, its hooks and the operators do to a cluster that Heliograph only monitors. Each method
  * tells {@link Promotions} what was meant. Some client writes to every writable server, published or not.
  */
-final class OtherTools {
+public final class OtherTools {
 
     private static final long WRITE_MILLIS = 500;
     private static final int FOREIGN_TRANSACTIONS = 1_000;
 
-    final Promotions promotions;
+    public final Promotions promotions;
 
     private final Simulation sim;
     private final Set<SimServer> idle = new HashSet<>();
 
-    OtherTools(Simulation sim) {
+    public OtherTools(Simulation sim) {
         this.sim = sim;
         this.promotions = new Promotions(sim);
         sim.applications.isIdle = true;
@@ -36,7 +37,7 @@ final class OtherTools {
     }
 
     /** An idle server gets no writes, even if it is writable. */
-    void setIdle(SimServer server, boolean isIdle) {
+    public void setIdle(SimServer server, boolean isIdle) {
         if (isIdle) {
             idle.add(server);
         } else {
@@ -47,20 +48,20 @@ final class OtherTools {
     // ---- roles
 
     /** Makes a server the master, and resets its replication. */
-    void promote(SimServer server) {
+    public void promote(SimServer server) {
         server.changeSource(null);
         promoteWithSource(server);
     }
 
     /** Makes a server the master, and leaves its replication as it is. PostgreSQL cannot do that. */
-    void promoteWithSource(SimServer server) {
+    public void promoteWithSource(SimServer server) {
         sim.trace("the tool promotes " + server);
         makeWritable(server);
         promotions.onPromoted(server);
     }
 
     /** Makes a replica an independent copy, for tests. It stays among the monitored servers. */
-    void detach(SimServer server) {
+    public void detach(SimServer server) {
         sim.trace("the operator detaches " + server);
         server.changeSource(null);
         makeWritable(server);
@@ -76,14 +77,14 @@ final class OtherTools {
         server.setWritable();
     }
 
-    void repoint(SimServer replica, SimServer source) {
+    public void repoint(SimServer replica, SimServer source) {
         sim.trace(replica + " is repointed to " + source);
         replica.changeSource(source);
         replica.startReplication();
     }
 
     /** Makes a server a read-only replica; with a copy of the source's data, if it has diverged or has lost its own. */
-    void attach(SimServer replica, SimServer source) {
+    public void attach(SimServer replica, SimServer source) {
         replica.beginReadOnly();
         if (hasMoreThan(replica, source) || promotions.hasLostData(replica) || !replica.isRunning()) {
             rebuild(replica, source);
@@ -91,21 +92,21 @@ final class OtherTools {
         repoint(replica, source);
     }
 
-    void rebuild(SimServer server, SimServer donor) {
+    public void rebuild(SimServer server, SimServer donor) {
         sim.trace(server + " is rebuilt");
         server.copyFrom(donor);
         promotions.onRebuilt(server);
     }
 
     /** Whether a server has transactions that the other one lacks, or whose GTIDs the other one has forgotten. */
-    static boolean hasMoreThan(SimServer server, SimServer other) {
+    public static boolean hasMoreThan(SimServer server, SimServer other) {
         return server.hasMoreThan(other)
                 || !Set.copyOf(other.backUp().binlog())
                         .containsAll(server.backUp().binlog());
     }
 
     /** A hook reports a server as promoted, to the first node that runs. */
-    void report(SimServer server) {
+    public void report(SimServer server) {
         sim.trace("a hook reports " + server);
         promotions.onReported(server);
         sim.nodes.stream().filter(SimNode::isRunning).findFirst().ifPresent(node -> new SimReport(
@@ -114,12 +115,12 @@ final class OtherTools {
     }
 
     /** The operator accepts the data of the published master. */
-    void acknowledge() {
+    public void acknowledge() {
         run("unsafe accept-data orders " + sim.cluster().master().address());
     }
 
     /** Runs {@code heliograph COMMAND}, which settles who the master is. */
-    void run(String command) {
+    public void run(String command) {
         sim.check(sim.operator.run("heliograph " + command), "refused: " + command);
         promotions.onAccepted();
     }
@@ -127,7 +128,7 @@ final class OtherTools {
     // ---- processes and data
 
     /** Starts a server. Without a source, it starts writable. */
-    void restart(SimServer server) {
+    public void restart(SimServer server) {
         server.restart(true);
         if (server.source() == null) {
             server.setWritable();
@@ -135,7 +136,7 @@ final class OtherTools {
     }
 
     /** Starts a server from a backup: writable, and without a source. It loses nothing if the backup is up to date. */
-    void restore(SimServer server, Backup backup) {
+    public void restore(SimServer server, Backup backup) {
         sim.trace(server + " starts with " + backup.binlog().size() + " transactions");
         Backup before = server.backUp();
         if (!backup.binlog().equals(before.binlog()) || backup.timeline() != before.timeline()) {
@@ -146,13 +147,13 @@ final class OtherTools {
     }
 
     /** Starts a server on a new, empty volume. */
-    void wipe(SimServer server) {
+    public void wipe(SimServer server) {
         int id = sim.servers.nextId();
         restore(server, new Backup(List.of(), id, 0, 1, id));
     }
 
     /** The data of the master of another cluster. */
-    Backup foreignData() {
+    public Backup foreignData() {
         int id = sim.servers.nextId();
         List<Transaction> binlog = IntStream.rangeClosed(1, FOREIGN_TRANSACTIONS)
                 .mapToObj(number -> new Transaction(sim.servers.nextTransactionId(), id, number, sim.now()))
@@ -161,7 +162,7 @@ final class OtherTools {
     }
 
     /** The servers of another cluster start at all addresses. */
-    void startOtherCluster(SimServer master) {
+    public void startOtherCluster(SimServer master) {
         Backup data = foreignData();
         for (SimServer server : sim.servers.all()) {
             restore(server, server == master ? data : data.reinstalled(sim.servers.nextId()));
@@ -173,7 +174,7 @@ final class OtherTools {
     }
 
     /** Returns the action that brings a server back with its present data and role. */
-    Runnable save(SimServer server) {
+    public Runnable save(SimServer server) {
         Backup data = server.backUp();
         @Nullable SimServer source = server.source();
         boolean isWritable = server.isWritable();
@@ -192,7 +193,7 @@ final class OtherTools {
     // ---- the network
 
     /** Puts a firewall between a server and all nodes, and returns the action that removes it. */
-    Runnable hide(SimServer server) {
+    public Runnable hide(SimServer server) {
         return sim.network.cut(
                 List.of(Network.host(server)),
                 sim.nodes.stream().map(Network::host).toList());

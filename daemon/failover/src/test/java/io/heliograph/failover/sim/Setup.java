@@ -18,55 +18,55 @@ import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** The cluster that a {@link Simulation} starts with. Servers are numbered from 1, and {@code db1} is the master. */
-final class Setup {
+public final class Setup {
 
-    final List<String> versions = new ArrayList<>();
+    public final List<String> versions = new ArrayList<>();
     final List<Integer> dataCentres = new ArrayList<>();
-    final Set<Integer> noPromote = new TreeSet<>();
+    public final Set<Integer> noPromote = new TreeSet<>();
     final Set<Integer> delayed = new TreeSet<>();
     final Set<Integer> unmonitored = new TreeSet<>();
-    final Map<Integer, Integer> intermediateMasters = new TreeMap<>();
-    int requiredAcks;
+    public final Map<Integer, Integer> intermediateMasters = new TreeMap<>();
+    public int requiredAcks;
 
-    @Nullable
+    public @Nullable
     AcksFrom acksFrom = AcksFrom.ANY;
 
-    long maxDataLossMillis;
+    public long maxDataLossMillis;
     /** The semi-sync timeout of an asynchronous cluster; 0 if it has no semi-sync. */
-    long ackTimeoutMillis;
+    public long ackTimeoutMillis;
 
-    FailoverPolicy.Timing timing = FailoverPolicy.Timing.DEFAULT;
-    boolean isAutomatic = true;
-    boolean isStrict;
+    public FailoverPolicy.Timing timing = FailoverPolicy.Timing.DEFAULT;
+    public boolean isAutomatic = true;
+    public boolean isStrict;
 
     /** Whether the nodes have the hooks of a rebuild, and MySQL has the clone plugin. */
-    boolean canRebuild;
+    public boolean canRebuild;
 
-    boolean isAutoRebuild;
-    FailoverLimit limit = FailoverLimit.DEFAULT;
+    public boolean isAutoRebuild;
+    public FailoverLimit limit = FailoverLimit.DEFAULT;
 
     /** Whether the servers start without semi-sync and with long timeouts, so that the leader must set them up. */
-    boolean hasDefaults;
+    public boolean hasDefaults;
 
     /** Whether the master is published as {@link SimServers#VIRTUAL}, which is monitored as well. */
-    boolean hasVirtualAddress;
+    public boolean hasVirtualAddress;
 
-    boolean isSameDcOnly;
-    boolean hasEvents;
+    public boolean isSameDcOnly;
+    public boolean hasEvents;
 
     /** Whether the monitoring user may read the heartbeats of a MySQL replica. */
     /** As during a rolling upgrade. */
-    boolean staysAtFirstLevel;
+    public boolean staysAtFirstLevel;
 
-    boolean showsHeartbeats = true;
+    public boolean showsHeartbeats = true;
 
     /** Whether each node knows its data centre. */
-    boolean hasDeclaredNodes = true;
+    public boolean hasDeclaredNodes = true;
 
-    Duration replicaInterval = Duration.ofSeconds(1);
-    Duration blankAfter = Duration.ZERO;
+    public Duration replicaInterval = Duration.ofSeconds(1);
+    public Duration blankAfter = Duration.ZERO;
     /** Which nodes have the hooks in their configuration. */
-    IntPredicate hasHooks = node -> true;
+    public IntPredicate hasHooks = node -> true;
 
     private final Map<Hook, SimHooks.Behaviour> hooks = new EnumMap<>(Hook.class);
 
@@ -78,84 +78,84 @@ final class Setup {
     }
 
     /** Lossless automatic failover, with one ACK for each commit. */
-    static Setup semiSync(String version, int servers) {
+    public static Setup semiSync(String version, int servers) {
         return new Setup(version, servers).requiredAcks(1);
     }
 
     /** Automatic failover with a maximum data loss of five seconds. */
-    static Setup asynchronous(String version, int servers) {
+    public static Setup asynchronous(String version, int servers) {
         Setup setup = new Setup(version, servers);
         setup.maxDataLossMillis = 5_000;
         return setup;
     }
 
-    Setup requiredAcks(int count) {
+    public Setup requiredAcks(int count) {
         requiredAcks = count;
         return this;
     }
 
     /** Semi-sync with an ordinary timeout. The replicas have it in their configuration files. */
-    Setup ackTimeout(long millis) {
+    public Setup ackTimeout(long millis) {
         ackTimeoutMillis = millis;
         return this;
     }
 
-    Setup timing(long delayMillis, long cooldownMillis) {
+    public Setup timing(long delayMillis, long cooldownMillis) {
         timing = new FailoverPolicy.Timing(delayMillis, timing.stallTimeoutMillis(), cooldownMillis);
         return this;
     }
 
-    Setup stallTimeout(long millis) {
+    public Setup stallTimeout(long millis) {
         timing = new FailoverPolicy.Timing(timing.delayMillis(), millis, timing.cooldownMillis());
         return this;
     }
 
-    Setup acksFromOtherDataCentre() {
+    public Setup acksFromOtherDataCentre() {
         acksFrom = AcksFrom.OTHER_DATA_CENTRE;
         return this;
     }
 
-    boolean areNeighbours(SimServer one, SimServer other) {
+    public boolean areNeighbours(SimServer one, SimServer other) {
         return dataCentres.get(one.index()).equals(dataCentres.get(other.index()));
     }
 
-    Setup strict() {
+    public Setup strict() {
         isStrict = true;
         return this;
     }
 
-    Setup rebuild() {
+    public Setup rebuild() {
         canRebuild = true;
         return this;
     }
 
-    Setup autoRebuild() {
+    public Setup autoRebuild() {
         isAutoRebuild = true;
         return rebuild();
     }
 
-    Setup defaults() {
+    public Setup defaults() {
         hasDefaults = true;
         return this;
     }
 
-    Setup manual() {
+    public Setup manual() {
         isAutomatic = false;
         return this;
     }
 
-    Setup virtualAddress() {
+    public Setup virtualAddress() {
         hasVirtualAddress = true;
         return this;
     }
 
     /** The server's own address is not among those of the cluster. */
-    Setup unmonitored(int server) {
+    public Setup unmonitored(int server) {
         unmonitored.add(server);
         return this;
     }
 
-    boolean isMonitored(SimServer server) {
+    public boolean isMonitored(SimServer server) {
         return !unmonitored.contains(server.index() + 1);
     }
 
@@ -163,44 +163,44 @@ final class Setup {
         return versions.contains(SimServer.POSTGRESQL) ? Monitoring.Kind.POSTGRESQL : Monitoring.Kind.MYSQL;
     }
 
-    Setup version(int server, String version) {
+    public Setup version(int server, String version) {
         versions.set(server - 1, version);
         return this;
     }
 
     /** Data centres are numbered from 0, like the nodes. */
-    Setup dataCentre(int server, int dataCentre) {
+    public Setup dataCentre(int server, int dataCentre) {
         dataCentres.set(server - 1, dataCentre);
         return this;
     }
 
-    Setup undeclaredNodes() {
+    public Setup undeclaredNodes() {
         hasDeclaredNodes = false;
         return this;
     }
 
-    Setup noPromote(int server) {
+    public Setup noPromote(int server) {
         noPromote.add(server);
         return this;
     }
 
     /** The server applies with a delay of an hour, sends no ACKs, and is never promoted. */
-    Setup delayed(int server) {
+    public Setup delayed(int server) {
         delayed.add(server);
         return noPromote(server);
     }
 
-    Setup below(int server, int intermediateMaster) {
+    public Setup below(int server, int intermediateMaster) {
         intermediateMasters.put(server, intermediateMaster);
         return this;
     }
 
-    Setup hook(Hook hook, SimHooks.Behaviour behaviour) {
+    public Setup hook(Hook hook, SimHooks.Behaviour behaviour) {
         hooks.put(hook, behaviour);
         return this;
     }
 
-    Set<Hook> hooks() {
+    public Set<Hook> hooks() {
         return hooks.keySet();
     }
 
@@ -210,22 +210,22 @@ final class Setup {
         return hasHooks.test(node) ? all : Set.of();
     }
 
-    SimHooks.Behaviour behaviour(Hook hook) {
+    public SimHooks.Behaviour behaviour(Hook hook) {
         return Objects.requireNonNull(hooks.get(hook));
     }
 
     /** Whether a hook powers the master off before it is replaced. */
-    boolean hasFencingHook() {
+    public boolean hasFencingHook() {
         return hooks.containsKey(Hook.FENCE);
     }
 
     /** The master has the scheduled events {@code shop.purge}, and {@code shop.off}, which is disabled. */
-    Setup events() {
+    public Setup events() {
         hasEvents = true;
         return this;
     }
 
-    boolean sendsAcks(int server) {
+    public boolean sendsAcks(int server) {
         return (requiredAcks > 0 || ackTimeoutMillis > 0)
                 && !delayed.contains(server)
                 && !intermediateMasters.containsKey(server);

@@ -13,15 +13,15 @@ import java.util.Objects;
 import java.util.Set;
 
 /** The schemas and the tables outside InnoDB of the simulated servers. */
-final class SimCatalogs {
+public final class SimCatalogs {
     /** The servers on which the admin user sees no schema and no table. */
-    final Set<SimServer> hidden = new HashSet<>();
+    public final Set<SimServer> hidden = new HashSet<>();
 
-    boolean isDdlRunning;
-    Runnable afterListing = () -> {};
+    public boolean isDdlRunning;
+    public Runnable afterListing = () -> {};
 
     /** How many listings of schemas or tables the servers have answered. */
-    int reads;
+    public int reads;
 
     private record Ddl(String schema, boolean creates) {}
 
@@ -30,17 +30,17 @@ final class SimCatalogs {
     private final Map<SimServer, List<Tables.Engine>> engines = new HashMap<>();
 
     /** The schemas that a server has got without its binary log. Mutable. */
-    Set<String> unlogged(SimServer server) {
+    public Set<String> unlogged(SimServer server) {
         return unlogged.computeIfAbsent(server, unused -> new HashSet<>(Set.of("shop")));
     }
 
     /** Mutable. */
-    List<Tables.Engine> engines(SimServer server) {
+    public List<Tables.Engine> engines(SimServer server) {
         return engines.computeIfAbsent(server, unused -> new ArrayList<>());
     }
 
     /** Creates or drops a schema with a transaction that replicates. */
-    void runDdl(SimServer master, String schema, boolean creates) {
+    public void runDdl(SimServer master, String schema, boolean creates) {
         master.write();
         List<SimServer.Transaction> all = master.transactions();
         logged.put(all.get(all.size() - 1), new Ddl(schema, creates));

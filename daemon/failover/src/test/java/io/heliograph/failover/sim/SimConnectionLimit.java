@@ -7,14 +7,14 @@ import java.util.Map;
  * The connections that applications hold on a server. The nodes have kept theirs, so a full server refuses only
  * replicas.
  */
-final class SimConnectionLimit {
+public final class SimConnectionLimit {
 
-    static final int MAX = 100;
+    public static final int MAX = 100;
 
     private int used;
     private long raisedUntil = -1;
 
-    void use(int connections) {
+    public void use(int connections) {
         used = connections;
     }
 

@@ -27,14 +27,14 @@ import org.jspecify.annotations.Nullable;
  *   <dt>H5<dd>The fence hook runs only in a failover that is under way.
  * </dl>
  */
-final class SimHooks {
+public final class SimHooks {
 
-    static final long SLOW_MILLIS = 12_000;
-    static final long TIMEOUT_MILLIS = 15_000;
-    static final String ERROR = "exit code 1: the switch does not respond";
+    public static final long SLOW_MILLIS = 12_000;
+    public static final long TIMEOUT_MILLIS = 15_000;
+    public static final String ERROR = "exit code 1: the switch does not respond";
 
     /** How a hook ends. A fence hook that succeeds has powered the master off. */
-    enum Behaviour {
+    public enum Behaviour {
         SUCCEEDS(200, ""),
         SLOW(SLOW_MILLIS, ""),
         FAILS(200, ERROR),
@@ -42,8 +42,8 @@ final class SimHooks {
         /** Each run has one of the other behaviours. */
         ERRATIC(TIMEOUT_MILLIS, ERROR);
 
-        final long millis;
-        final String failure;
+        public final long millis;
+        public final String failure;
 
         Behaviour(long millis, String failure) {
             this.millis = millis;
@@ -52,12 +52,12 @@ final class SimHooks {
     }
 
     /** One process of a hook. */
-    static final class Run {
-        final SimNode.Process process;
-        final Call.RunHook call;
+    public static final class Run {
+        public final SimNode.Process process;
+        public final Call.RunHook call;
         final Consumer<Object> done;
         /** Null while it runs. */
-        @Nullable
+        public @Nullable
         String failure;
 
         Run(SimNode.Process process, Call.RunHook call, Consumer<Object> done) {
@@ -79,7 +79,7 @@ final class SimHooks {
         }
     }
 
-    final List<Run> runs = new ArrayList<>();
+    public final List<Run> runs = new ArrayList<>();
 
     private final Simulation sim;
     private final SplittableRandom random;
@@ -89,7 +89,7 @@ final class SimHooks {
         this.random = new SplittableRandom(~sim.seed);
     }
 
-    List<Run> running() {
+    public List<Run> running() {
         return runs.stream().filter(run -> run.failure == null).toList();
     }
 
@@ -136,7 +136,7 @@ final class SimHooks {
         });
     }
 
-    boolean hasFenced(SimServer server) {
+    public boolean hasFenced(SimServer server) {
         return runs.stream()
                 .anyMatch(run -> run.call.hook() == Hook.FENCE
                         && run.call.oldMaster().equals(server.address())
@@ -162,7 +162,7 @@ final class SimHooks {
                 "H2: the master is demoted or replaced before pre-failover has passed");
     }
 
-    void onStatement(Call.Execute<?> call) {
+    public void onStatement(Call.Execute<?> call) {
         if (call.operation() instanceof Operation.Demote) {
             checkPreFailover(call.guard().reparentId());
         }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * that any node forwards to the leader, outcomes that stay unknown, and a deposed leader that does not know it yet. The
  * Raft simulation of {@code raft-fsm} tests the protocol itself.
  */
-final class SimLog {
+public final class SimLog {
 
     static final String GROUP = "simulation";
 
@@ -46,22 +46,22 @@ final class SimLog {
     private long electionAt;
 
     /** The probability that the response to an append is lost, so that its outcome is unknown. */
-    double responseLoss;
+    public double responseLoss;
 
     SimLog(Simulation sim) {
         this.sim = sim;
     }
 
     /** The committed state. */
-    ReplicatedState state() {
+    public ReplicatedState state() {
         return machine.state();
     }
 
-    long term() {
+    public long term() {
         return term;
     }
 
-    long lastIndex() {
+    public long lastIndex() {
         return snapshotIndex + entries.size();
     }
 
@@ -74,7 +74,7 @@ final class SimLog {
     }
 
     /** The leader of the current term, if it can commit. */
-    @Nullable
+    public @Nullable
     SimNode leader() {
         return leader != null && hasQuorum(leader) ? leader : null;
     }
@@ -89,7 +89,7 @@ final class SimLog {
     }
 
     /** Whether the node exchanges packets with a leader that can commit. */
-    boolean isInQuorum(SimNode node) {
+    public boolean isInQuorum(SimNode node) {
         SimNode current = leader();
         return current != null && node.reaches(current);
     }
@@ -115,12 +115,12 @@ final class SimLog {
     }
 
     /** Makes this node win the next election, if it can. */
-    void favour(SimNode node) {
+    public void favour(SimNode node) {
         favourite = node;
     }
 
     /** Starts a new term at once. The old leader learns of it with a later heartbeat. */
-    void elect(SimNode next) {
+    public void elect(SimNode next) {
         if (!hasQuorum(next)) {
             return;
         }
@@ -181,7 +181,7 @@ final class SimLog {
      *
      * @param proposer null for the operator
      */
-    CommandResult commit(@Nullable SimNode proposer, Command command) {
+    public CommandResult commit(@Nullable SimNode proposer, Command command) {
         byte[] bytes = CommandCodec.encode(command);
         entries.add(bytes);
         RegisteredCluster before = state().clusters().get(Simulation.ALIAS).orElse(null);
@@ -197,7 +197,7 @@ final class SimLog {
     }
 
     /** What {@code snapshot restore} would make of the current state. */
-    byte[] backup() {
+    public byte[] backup() {
         return machine.snapshotOfNextEpoch(2, 0, List.of());
     }
 

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * A Heliograph node: the real {@link Controller} and {@link StateMachine}, in an environment that only carries out
  * effects.
  */
-final class SimNode {
+public final class SimNode {
 
     private static final long FENCE_TIMEOUT_MILLIS = 500;
 
@@ -48,22 +48,22 @@ final class SimNode {
     private long durableIndex = 2; // the cluster is configured
 
     /** The error of its wall clock. */
-    long clockOffsetMillis;
+    public long clockOffsetMillis;
 
     /** It applies committed entries this much later. */
-    long applyLagMillis;
+    public long applyLagMillis;
 
     /** The revision in the store of its data centre. */
     private Revision delivered = Revision.NONE;
 
     /** While set, the store of its data centre accepts no writes. */
-    boolean isStoreDown;
+    public boolean isStoreDown;
 
     /** While set, it gets responses from the other nodes, but none of their queries. */
-    boolean dropsInboundQueries;
+    public boolean dropsInboundQueries;
 
     /** While set, it responds to the other nodes, but cannot connect to them. */
-    boolean dropsOutboundQueries;
+    public boolean dropsOutboundQueries;
 
     SimNode(Simulation sim, int index) {
         this.sim = sim;
@@ -71,7 +71,7 @@ final class SimNode {
         this.process = new Process();
     }
 
-    int index() {
+    public int index() {
         return index;
     }
 
@@ -80,11 +80,11 @@ final class SimNode {
         return "node" + index;
     }
 
-    Process process() {
+    public Process process() {
         return process;
     }
 
-    boolean isRunning() {
+    public boolean isRunning() {
         return process.isRunning();
     }
 
@@ -92,37 +92,37 @@ final class SimNode {
         return isRunning() && other.isRunning() && sim.network.isConnected(index, other.index);
     }
 
-    boolean reaches(SimServer server) {
+    public boolean reaches(SimServer server) {
         return isRunning() && server.isRunning() && sim.network.isConnected(index, Network.host(server));
     }
 
-    long wallMillis() {
+    public long wallMillis() {
         return Simulation.START.toEpochMilli() + sim.now() + clockOffsetMillis;
     }
 
-    ReplicatedState state() {
+    public ReplicatedState state() {
         return process.machine.state();
     }
 
     /** What {@code cluster show} would print; null before the first round. */
-    @Nullable
+    public @Nullable
     ClusterStatus status() {
         return process.status;
     }
 
     /** Sends a query to the controller of this running node. */
-    <R> R ask(Query<R> query) {
+    public <R> R ask(Query<R> query) {
         return process.ask(query);
     }
 
-    void start() {
+    public void start() {
         if (!process.isAlive) {
             process = new Process();
             process.begin();
         }
     }
 
-    void kill() {
+    public void kill() {
         if (process.isAlive) {
             process.isAlive = false;
             durableIndex = state().lastIndex();
@@ -130,17 +130,17 @@ final class SimNode {
         }
     }
 
-    void restart() {
+    public void restart() {
         kill();
         start();
     }
 
     /** Stops the process, like a long garbage collection or a suspended virtual machine. */
-    void freeze() {
+    public void freeze() {
         process.isFrozen = true;
     }
 
-    void thaw() {
+    public void thaw() {
         if (process.isFrozen) {
             process.isFrozen = false;
             process.thawedAt = sim.now();
@@ -171,7 +171,7 @@ final class SimNode {
     }
 
     /** One run of the daemon. Everything in it is lost when the node is killed. */
-    final class Process {
+    public final class Process {
 
         private final StateMachine machine = new StateMachine(SimLog.GROUP, new StateListener() {});
         private final Controller controller = new Controller(
@@ -252,7 +252,7 @@ final class SimNode {
         }
 
         /** Receives the committed entries, and applies them a little later. */
-        void replicate() {
+        public void replicate() {
             long last = sim.log.lastIndex();
             if (last > replicatedIndex) {
                 replicatedIndex = last;
@@ -294,7 +294,7 @@ final class SimNode {
             }
         }
 
-        boolean holds(Guard guard) {
+        public boolean holds(Guard guard) {
             return guard.holds(machine.state(), Simulation.ALIAS, leaderTerm);
         }
 

@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
  * <p>It decides from the status, the Raft log and the leader's {@link #read} of the servers. It touches a server only
  * to act on it, and then learns the result of that action.
  */
-final class SimOperator {
+public final class SimOperator {
 
     private static final String ALIAS = Simulation.ALIAS;
     private static final String DISCARD = " --discard-errant";
@@ -70,10 +70,10 @@ final class SimOperator {
     private final Simulation sim;
 
     /** Whether the operator has taken over the servers, and must restore their topology and semi-sync settings. */
-    boolean mustTidy;
+    public boolean mustTidy;
 
     /** Why the last switchover or failover was refused. */
-    List<Blocker> refusal = List.of();
+    public List<Blocker> refusal = List.of();
 
     private int interventions;
 
@@ -82,7 +82,7 @@ final class SimOperator {
     }
 
     /** Counts accepted commands and manual repairs. Ending a cooldown, a pause or a maintenance does not count. */
-    int interventions() {
+    public int interventions() {
         return interventions;
     }
 
@@ -91,7 +91,7 @@ final class SimOperator {
         return (leader == null ? sim.nodes.get(0) : leader).wallMillis();
     }
 
-    boolean commit(Command command) {
+    public boolean commit(Command command) {
         return sim.log.leader() != null && sim.log.commit(null, command) instanceof CommandResult.Done;
     }
 
@@ -141,7 +141,7 @@ final class SimOperator {
                 .withAutoRebuild(setup.isAutoRebuild);
     }
 
-    boolean configure(UnaryOperator<ClusterSettings> change) {
+    public boolean configure(UnaryOperator<ClusterSettings> change) {
         ClusterSettings current = sim.cluster().settings().orElseThrow();
         return commit(new Command.ConfigureCluster(ALIAS, sim.master().address(), current, change.apply(current)));
     }
@@ -151,11 +151,11 @@ final class SimOperator {
                 new ClusterSettings(each.kind(), each.servers(), each.policy(), change.apply(each.placement())));
     }
 
-    void disableAutomaticFailover() {
+    public void disableAutomaticFailover() {
         configure(settings -> settings.withPolicy(FailoverPolicy.manual(List.of())));
     }
 
-    void prefer(SimServer server) {
+    public void prefer(SimServer server) {
         place(each -> new Placement(each.dataCentres(), List.of(server.address()), each.isSameDcOnly()));
     }
 
@@ -167,7 +167,7 @@ final class SimOperator {
         return refusal.isEmpty() && configure(each -> next.withPolicy(check.policy()));
     }
 
-    ClusterView read() {
+    public ClusterView read() {
         Map<HostPort, Outcome<ServerStatus>> outcomes = probeAll();
         return Replicas.view(
                 sim.cluster(),
@@ -242,14 +242,14 @@ final class SimOperator {
      *
      * @param millis 0 resumes
      */
-    boolean pause(@Nullable SimServer server, long millis) {
+    public boolean pause(@Nullable SimServer server, long millis) {
         long now = wallMillis();
         sim.trace("the operator pauses " + (server == null ? "the cluster" : server) + " for " + millis + " ms");
         HostPort address = server == null ? null : server.address();
         return commit(new Command.Pause(ALIAS, address, millis == 0 ? 0 : now + millis, now, ""));
     }
 
-    void restore(byte[] backup) {
+    public void restore(byte[] backup) {
         sim.trace("the operator restores the group");
         mustTidy = true;
         sim.log.restore(backup);
@@ -258,7 +258,7 @@ final class SimOperator {
     // ---- command lines
 
     /** The command of the safe step, and then that of the last resort, as far as there are any. */
-    static List<String> commandsOf(Remedy remedy) {
+    public static List<String> commandsOf(Remedy remedy) {
         return Stream.of(
                         remedy.command(),
                         remedy.lastResort() == null ? "" : remedy.lastResort().command())
@@ -269,14 +269,14 @@ final class SimOperator {
     /**
      * Runs the first command that is accepted: of the worst condition first, and its safe step before its last resort.
      */
-    boolean follow(ClusterStatus status) {
+    public boolean follow(ClusterStatus status) {
         return worstFirst(status)
                 .anyMatch(each -> runSafeCommand(each.remedy())
                         || (isUnconfirmedAfterRestore(each) ? confirmMaster() : takeLastResort(each.remedy())));
     }
 
     /** Takes the first safe step that changes something. That can be the start of a server. */
-    boolean followSafely(ClusterStatus status, Consumer<SimServer> start) {
+    public boolean followSafely(ClusterStatus status, Consumer<SimServer> start) {
         return worstFirst(status).map(ActiveCondition::remedy).anyMatch(remedy -> {
             List<SimServer> down = sim.servers.all().stream()
                     .filter(server -> shown(server).isDown())
@@ -330,14 +330,14 @@ final class SimOperator {
     }
 
     /** If the command is refused, does what the refusal says. */
-    boolean takeLastResort(Remedy remedy) {
+    public boolean takeLastResort(Remedy remedy) {
         Remedy.LastResort last = remedy.lastResort();
         refusal = List.of();
         return last != null && (run(last.command(), () -> sim.promises.beforeLastResort(last)) || followRefusal());
     }
 
     /** Runs the first command that the last refusal names, and that is accepted. */
-    boolean followRefusal() {
+    public boolean followRefusal() {
         return refusal.stream().flatMap(blocker -> commandsOf(blocker.remedy()).stream()).toList().stream()
                 .anyMatch(this::run);
     }
@@ -385,7 +385,7 @@ final class SimOperator {
     }
 
     /** Returns false if the command is refused, or only prints something. */
-    boolean run(String command) {
+    public boolean run(String command) {
         return run(command, sim.promises::end);
     }
 
@@ -495,7 +495,7 @@ final class SimOperator {
     }
 
     /** Why the leader would refuse a failover or a rejoin now; empty if it would not, and for any other command. */
-    List<Blocker> dryRun(String command) {
+    public List<Blocker> dryRun(String command) {
         List<String> words = List.of(command.split(" "));
         if (command.startsWith("heliograph failover ")) {
             return preflight(words).blockers();
@@ -507,7 +507,7 @@ final class SimOperator {
     }
 
     /** The API's checks, on the leader. Those that need further queries, such as for privileges, always pass. */
-    Preflight preflight(List<String> words) {
+    public Preflight preflight(List<String> words) {
         SimNode node = sim.leader();
         RegisteredCluster cluster = sim.cluster();
         HostPort candidate = option(words, "--candidate");
@@ -598,7 +598,7 @@ final class SimOperator {
     }
 
     /** Promotes a replica without Heliograph, and without semi-sync. */
-    void promoteByHand(SimServer next, boolean repointsOthers) {
+    public void promoteByHand(SimServer next, boolean repointsOthers) {
         if (!next.isRunning()
                 || sim.cluster().roles().isOutOfService(next.address())
                 || next.transactions().isEmpty()) {
@@ -618,7 +618,7 @@ final class SimOperator {
     }
 
     /** Ends pauses and maintenance, or else repairs the servers. Returns false if there was nothing to do. */
-    boolean repairServers() {
+    public boolean repairServers() {
         SimServer master = sim.master();
         if (!shown(master).writable()) {
             return false;

@@ -22,30 +22,30 @@ import java.util.function.Consumer;
  * The clone plugin and the two hooks of a rebuild. A copy outlives the node that has started it, and fails if its
  * recipient restarts, or its donor is lost. {@link Erasures} checks each erasure.
  */
-final class SimRebuilds {
+public final class SimRebuilds {
 
     static final long BYTES = 100 << 20;
     private static final long RESTART_MILLIS = 1_000;
 
-    long saveMillis = 300;
-    long copyMillis = 3_000;
+    public long saveMillis = 300;
+    public long copyMillis = 3_000;
 
     /** Whether mysqld restarts after a clone. */
-    boolean hasSupervisor = true;
+    public boolean hasSupervisor = true;
 
     /** Whether a copy waits for a donor that it does not reach, as a clone does for minutes. */
-    boolean waitsForDonor;
+    public boolean waitsForDonor;
 
     /** The last line of each save; empty if saves succeed. */
-    String saveFailure = "";
+    public String saveFailure = "";
 
     /** Whether the hook gives MariaDB the donor's GTID history, and not only its position. */
-    boolean listsHistory = true;
+    public boolean listsHistory = true;
 
     /** How the next copies end; {@code REFUSED} before the erasure, and {@code FAILED} after it. */
-    CopyResult.Kind outcome = CopyResult.Kind.COMPLETED;
+    public CopyResult.Kind outcome = CopyResult.Kind.COMPLETED;
 
-    final Set<SimServer> withoutPlugin = new HashSet<>();
+    public final Set<SimServer> withoutPlugin = new HashSet<>();
 
     private final Simulation sim;
     private final List<Copy> copies = new ArrayList<>();
@@ -130,7 +130,7 @@ final class SimRebuilds {
                 .orElse(Rebuild.Progress.NONE);
     }
 
-    boolean isCopying(SimServer server) {
+    public boolean isCopying(SimServer server) {
         return running(server).isPresent();
     }
 

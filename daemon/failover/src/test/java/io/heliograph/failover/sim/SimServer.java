@@ -43,7 +43,7 @@ public final class SimServer {
     public static final String MYSQL = "8.0.33";
     public static final String NEWER_MARIADB = "11.4.5-MariaDB";
     public static final String NEWER_MYSQL = "8.4.2";
-    static final String POSTGRESQL = "PostgreSQL 16";
+    public static final String POSTGRESQL = "PostgreSQL 16";
 
     private static final String EQUAL_IDS_ERROR = "Fatal error 1593: master and slave have equal server ids";
 
@@ -79,10 +79,10 @@ public final class SimServer {
      * @param starts the number of MariaDB's last binary log
      * @param systemId PostgreSQL's, which all servers of a cluster share
      */
-    record Backup(List<Transaction> binlog, int id, int starts, int timeline, int systemId) {
+    public record Backup(List<Transaction> binlog, int id, int starts, int timeline, int systemId) {
 
         /** As a logical backup on a new installation, which numbers its binary logs from 1. */
-        Backup reinstalled(int newId) {
+        public Backup reinstalled(int newId) {
             return new Backup(binlog, newId, 0, timeline, systemId);
         }
     }
@@ -158,13 +158,13 @@ public final class SimServer {
     private boolean acceptsReplicationLogin = true;
 
     /** Whether its source options have an earlier password of the replication user. */
-    boolean hasOldPassword;
+    public boolean hasOldPassword;
 
     /** Whether the monitoring user may read MySQL's heartbeats. */
     boolean showsHeartbeats = true;
 
     /** When a leader last looked for writers to disconnect from it; 0 for never. */
-    long writersDisconnectedAt;
+    public long writersDisconnectedAt;
 
     private final Deque<Transaction> relayLog = new ArrayDeque<>();
     private final long[] retrieved = new long[SimServers.MAX_IDS];
@@ -174,7 +174,7 @@ public final class SimServer {
     private int applierFile;
 
     /** With {@code log_bin_compress} on a MariaDB source, its events are longer in the relay log. */
-    boolean decompressesEvents;
+    public boolean decompressesEvents;
 
     private final Map<String, EventState> events = new TreeMap<>();
     private @Nullable Transaction lastApplied;
@@ -202,9 +202,9 @@ public final class SimServer {
     private String outsideSourceId = "";
 
     /** Whether its option file has {@code read_only}. */
-    boolean startsReadOnly = true;
+    public boolean startsReadOnly = true;
 
-    boolean hasPersistedFence;
+    public boolean hasPersistedFence;
 
     // the process
     private State state = State.RUNNING;
@@ -223,7 +223,7 @@ public final class SimServer {
     private final Map<SimServer, Long> dumpThreads = new HashMap<>();
 
     /** The indexes of the replicas that have acknowledged the commit that completed last. */
-    BitSet lastAcks = new BitSet();
+    public BitSet lastAcks = new BitSet();
 
     private boolean waitsForAcks;
     private boolean waitsWithoutReplicas = true;
@@ -233,7 +233,7 @@ public final class SimServer {
     private long commitsWithoutAck;
     private long timesTurnedOff;
     /** Whether it has ever told a client of a commit that had too few ACKs. */
-    boolean hasAcknowledgedAlone;
+    public boolean hasAcknowledgedAlone;
     /** The ids of the transactions that it has reported as successful, although they still waited for an ACK. */
     private final BitSet released = new BitSet();
 
@@ -269,7 +269,7 @@ public final class SimServer {
     /** The position after the last transaction that this connection has transferred. */
     private int acknowledgedPosition;
 
-    long connectedAt;
+    public long connectedAt;
     private long lastHeard;
     private long nextConnect;
     private long connectMillis;
@@ -279,54 +279,54 @@ public final class SimServer {
     private String applierError = "";
 
     // faults and options
-    final SimConnectionLimit connectionLimit = new SimConnectionLimit();
+    public final SimConnectionLimit connectionLimit = new SimConnectionLimit();
     /** Whether a firewall rejects the nodes' queries, so that its port seems closed. */
-    boolean rejectsNodes;
+    public boolean rejectsNodes;
 
     /** Whether another replica has its host, so that a master cannot tell their dump threads apart. */
-    boolean sharesHost;
+    public boolean sharesHost;
 
     /** Whether it connects to its source from another address than the one that the nodes know. */
-    boolean evadesBar;
+    public boolean evadesBar;
 
     /** Whether its ACKs get lost, as on a connection that is about to break. */
-    boolean dropsAcks;
+    public boolean dropsAcks;
 
     /** How long its receiver needs to log in to its source. */
     public long handshakeMillis;
 
-    boolean flushesCommits = true;
-    boolean truncatesAtRecovery;
+    public boolean flushesCommits = true;
+    public boolean truncatesAtRecovery;
 
     /** MariaDB's {@code gtid_strict_mode}. */
-    boolean isGtidStrict;
+    public boolean isGtidStrict;
 
     /** Until then, that mode is off. */
     long strictModeResumesAt;
 
     /** Whether it may have errant transactions although it has the data of its master. */
-    boolean hasFlushedPrivileges;
+    public boolean hasFlushedPrivileges;
 
     /** Whether each status has another id, process and GTID origin, as that of a compromised server can. */
-    boolean forgesIdentity;
+    public boolean forgesIdentity;
 
     private int forgeries;
 
     /** Further settings that it reports, without any effect on its behaviour. */
-    final Map<String, String> reportedSettings = new HashMap<>();
+    public final Map<String, String> reportedSettings = new HashMap<>();
 
     private boolean isOutOfConnections;
     private MissingPrivileges missingPrivileges = MissingPrivileges.NONE;
     private boolean hasGlobalLock;
 
     /** The connection id that it reports for the holder of a global lock; 0 if it cannot tell. */
-    long lockHolder;
+    public long lockHolder;
 
     /** A client that waits for a global lock times out after this long. */
-    long clientTimeoutMillis = 2_000;
+    public long clientTimeoutMillis = 2_000;
 
     /** The pause before that client tries again. */
-    long clientPauseMillis;
+    public long clientPauseMillis;
 
     private long lockWaitEndsAt;
     private long diskFullSince = -1;
@@ -337,7 +337,7 @@ public final class SimServer {
     private long receiveLagMillis;
 
     /** Until then, the receiver gets only parts of its next transaction. */
-    long transferEndsAt;
+    public long transferEndsAt;
 
     private long receivedParts;
 
@@ -345,10 +345,10 @@ public final class SimServer {
     private long discardedAt;
 
     /** How many transactions it has lost from its binary log in crashes. */
-    int lostCommits;
+    public int lostCommits;
 
     /** How many transactions it has discarded with its relay log while its source was down. */
-    int discardedWithoutSource;
+    public int discardedWithoutSource;
 
     private String committingClient = "";
 
@@ -371,7 +371,7 @@ public final class SimServer {
         return address;
     }
 
-    int index() {
+    public int index() {
         return index;
     }
 
@@ -379,7 +379,7 @@ public final class SimServer {
         return isMariaDb;
     }
 
-    boolean isPostgres() {
+    public boolean isPostgres() {
         return isPostgres;
     }
 
@@ -397,7 +397,7 @@ public final class SimServer {
     }
 
     /** Whether a server that started now could report the same start time. */
-    boolean hasJustStarted() {
+    public boolean hasJustStarted() {
         return run >= FIRST_RUN + servers.now() / 1000;
     }
 
@@ -429,7 +429,7 @@ public final class SimServer {
     }
 
     /** Commits a statement that changes no data, despite {@code read_only}. */
-    void flushPrivileges() {
+    public void flushPrivileges() {
         hasFlushedPrivileges = true;
         commit(() -> Transaction.NO_DATA, idIndex, nextNumber(), transaction -> {});
     }
@@ -524,7 +524,7 @@ public final class SimServer {
     }
 
     /** Whether the {@link Measure#LOGIN_GATE} keeps the applications out now. */
-    boolean refusesApplications() {
+    public boolean refusesApplications() {
         return hasLoginGate && waiting.stream().anyMatch(commit -> isMariaDb || commit.client == null);
     }
 
@@ -560,11 +560,11 @@ public final class SimServer {
         setWaitsForAcks(true);
     }
 
-    boolean bars(SimServer replica) {
+    public boolean bars(SimServer replica) {
         return barred.contains(replica);
     }
 
-    void lift(Measure measure) {
+    public void lift(Measure measure) {
         if (!measure.isOn(status())) {
             return;
         }
@@ -609,7 +609,7 @@ public final class SimServer {
     }
 
     /** The number of connected semi-sync replicas that have read this many transactions of the binary log. */
-    int semiSyncReplicas(int position) {
+    public int semiSyncReplicas(int position) {
         int count = 0;
         for (SimServer each : servers.all()) {
             count += each.isConnectedTo(this) && each.isReceiverSemiSync && each.sourcePosition >= position ? 1 : 0;
@@ -636,7 +636,7 @@ public final class SimServer {
     }
 
     /** Returns false if this semi-sync replica has none. */
-    boolean killDumpThread(SimServer replica) {
+    public boolean killDumpThread(SimServer replica) {
         boolean exists = dumpThreads.remove(replica) != null;
         if (exists && replica.source == this) {
             replica.sourceRun = 0;
@@ -650,7 +650,7 @@ public final class SimServer {
     }
 
     /** Whether it has a transaction that the master lacks, or has passed over one that the master has. */
-    boolean differsFrom(SimServer master) {
+    public boolean differsFrom(SimServer master) {
         return hasMoreThan(master)
                 || master.transactions().stream().dropWhile(this::has).anyMatch(this::has);
     }
@@ -675,7 +675,7 @@ public final class SimServer {
     }
 
     /** Whether a commit from this time or earlier still waits for its ACK. */
-    boolean hasCommitWaitingSince(long time) {
+    public boolean hasCommitWaitingSince(long time) {
         return !waiting.isEmpty() && waiting.get(0).transaction.time() <= time;
     }
 
@@ -687,16 +687,16 @@ public final class SimServer {
     // ---- replication
 
     /** {@code flush relay logs}. */
-    void rotateRelayLog() {
+    public void rotateRelayLog() {
         relayFiles.add(new RelayFile(queued, binlog.size() + relayLog.size()));
     }
 
-    void replicate() {
+    public void replicate() {
         replicateOnly(Integer.MAX_VALUE);
     }
 
     /** @param limit the receiver stops reading when the relay log has this many transactions */
-    void replicateOnly(int limit) {
+    public void replicateOnly(int limit) {
         if (isRunning() && source != null) {
             receive(source, limit);
             apply();
@@ -816,16 +816,16 @@ public final class SimServer {
     }
 
     /** Whether it could not replicate from this source without its relay log. */
-    boolean needsPurgedOf(SimServer from) {
+    public boolean needsPurgedOf(SimServer from) {
         return !from.canSendAfter(this, logged);
     }
 
-    boolean hasRelayLog() {
+    public boolean hasRelayLog() {
         return !relayLog.isEmpty();
     }
 
     /** {@code flush binary logs}, and {@code purge binary logs} up to the new one. */
-    void purgeBinaryLogs() {
+    public void purgeBinaryLogs() {
         recentWrites.clear();
         System.arraycopy(logged, 0, purged, 0, logged.length);
         purgedAt = servers.now();
@@ -835,17 +835,17 @@ public final class SimServer {
         return gtids(purged);
     }
 
-    long purgedAt() {
+    public long purgedAt() {
         return purgedAt;
     }
 
     /** False once the operator has changed the replication password here, and nowhere else. Open connections stay. */
-    void setAcceptsReplicationLogin(boolean accepts) {
+    public void setAcceptsReplicationLogin(boolean accepts) {
         acceptsReplicationLogin = accepts;
     }
 
     /** False makes the read of its purged transactions fail, as without the privilege. */
-    void setListsBinaryLogs(boolean lists) {
+    public void setListsBinaryLogs(boolean lists) {
         listsBinaryLogs = lists;
     }
 
@@ -943,7 +943,7 @@ public final class SimServer {
         lastReceived = lastApplied;
     }
 
-    boolean isConnectedTo(SimServer other) {
+    public boolean isConnectedTo(SimServer other) {
         return source == other && receiver == Receiver.CONNECTED && isRunning() && sourceRun == other.run;
     }
 
@@ -951,11 +951,11 @@ public final class SimServer {
         return source;
     }
 
-    boolean isReceiverStarted() {
+    public boolean isReceiverStarted() {
         return receiver != Receiver.STOPPED;
     }
 
-    boolean isApplying() {
+    public boolean isApplying() {
         return isApplying;
     }
 
@@ -974,7 +974,7 @@ public final class SimServer {
     }
 
     /** Whether it replicates from this server, directly or through intermediate masters, and is connected. */
-    boolean replicatesFrom(SimServer master) {
+    public boolean replicatesFrom(SimServer master) {
         SimServer at = this;
         for (int hops = 0; hops < SimServers.MAX_SERVERS && at != master; hops++) {
             if (at.source == null || !at.isConnectedTo(at.source) || !at.isApplying) {
@@ -986,45 +986,45 @@ public final class SimServer {
     }
 
     /** Whether its binary log or its relay log has a transaction that the other server lacks. */
-    boolean hasMoreThan(SimServer other) {
+    public boolean hasMoreThan(SimServer other) {
         return !missingOn(other).isEmpty() || !relayLog.stream().allMatch(other::has);
     }
 
-    boolean lacksOwnTransactionsOf(SimServer other) {
+    public boolean lacksOwnTransactionsOf(SimServer other) {
         return !hasTwin() && other.missingOn(this).stream().anyMatch(each -> each.origin() == idIndex);
     }
 
-    boolean hasFailedOnEqualIds() {
+    public boolean hasFailedOnEqualIds() {
         return receiverError.equals(EQUAL_IDS_ERROR);
     }
 
-    boolean hasApplierError() {
+    public boolean hasApplierError() {
         return !applierError.isEmpty();
     }
 
-    boolean isDelayed() {
+    public boolean isDelayed() {
         return delayMillis > 0;
     }
 
     /** Whether nothing keeps it from applying its relay log and accepting writes. */
-    boolean isHealthy() {
+    public boolean isHealthy() {
         return isRunning() && !isDiskFull() && !isApplierBlocked && !isApplierBroken && !hasApplierError();
     }
 
     /** Replaces its data by a copy of the other server's, and restarts it as a server without a source. */
-    void rebuildFrom(SimServer other) {
+    public void rebuildFrom(SimServer other) {
         copyFrom(other);
         purgeBinaryLogs();
     }
 
     /** As {@link #rebuildFrom}, but the copy includes the binary logs. */
-    void copyFrom(SimServer other) {
+    public void copyFrom(SimServer other) {
         restore(new Backup(other.backUp().binlog(), idIndex, starts, other.timeline, other.systemId));
         Arrays.setAll(unlisted, origin -> other.unlisted[origin]);
     }
 
     /** As {@link #rebuildFrom}, without the commits that wait for an ACK. A clone also copies the donor's source. */
-    void restartWithCopyOf(SimServer donor, boolean isClone, boolean listsHistory) {
+    public void restartWithCopyOf(SimServer donor, boolean isClone, boolean listsHistory) {
         restore(new Backup(
                 List.copyOf(donor.binlog.subList(0, donor.binlog.size() - donor.waiting.size())),
                 idIndex,
@@ -1038,7 +1038,7 @@ public final class SimServer {
     }
 
     /** Drops its data and its GTIDs. A clone leaves the process running; a hook stops it. */
-    void erase(boolean isClone) {
+    public void erase(boolean isClone) {
         stopReplication();
         resetGtids();
         data.clear();
@@ -1056,7 +1056,7 @@ public final class SimServer {
         return List.copyOf(binlog);
     }
 
-    boolean hasPurged(Transaction transaction) {
+    public boolean hasPurged(Transaction transaction) {
         return transaction.number() <= purged[transaction.origin()];
     }
 
@@ -1074,12 +1074,12 @@ public final class SimServer {
         return cloneGeneration;
     }
 
-    Backup backUp() {
+    public Backup backUp() {
         return new Backup(List.copyOf(binlog), idIndex, starts, timeline, systemId);
     }
 
     /** Replaces its data directory, and restarts it as a server without a source. */
-    void restore(Backup backup) {
+    public void restore(Backup backup) {
         kill();
         hasPartialFiles = false;
         Arrays.fill(unlisted, 0);
@@ -1113,7 +1113,7 @@ public final class SimServer {
         return ++lockOwner;
     }
 
-    long locksTaken() {
+    public long locksTaken() {
         return lockOwner;
     }
 
@@ -1177,7 +1177,7 @@ public final class SimServer {
     }
 
     /** A clean shutdown. MySQL reports the waiting commits as successful, once it counts no replica. */
-    void shutDown() {
+    public void shutDown() {
         if (!isMariaDb && semiSyncReplicas(0) == 0) {
             releaseCommits();
         }
@@ -1194,12 +1194,12 @@ public final class SimServer {
     }
 
     /** Whether a client was told of this commit while it still waited for its ACK. */
-    boolean hasReleased(Transaction transaction) {
+    public boolean hasReleased(Transaction transaction) {
         return released.get(transaction.id());
     }
 
     /** {@code FLUSH STATUS}, as far as semi-sync is concerned. */
-    void flushStatus() {
+    public void flushStatus() {
         commitsWithAck = 0;
         commitsWithoutAck = 0;
         timesTurnedOff = 0;
@@ -1216,7 +1216,7 @@ public final class SimServer {
     }
 
     /** {@code rpl_semi_sync_source_wait_no_replica}. */
-    void setWaitsWithoutReplicas(boolean isEnabled) {
+    public void setWaitsWithoutReplicas(boolean isEnabled) {
         waitsWithoutReplicas = isEnabled;
         settings = null;
     }
@@ -1226,12 +1226,12 @@ public final class SimServer {
         settings = null;
     }
 
-    long ackTimeoutMillis() {
+    public long ackTimeoutMillis() {
         return ackTimeoutMillis;
     }
 
     /** Puts the timeout and the replica side of semi-sync into the configuration file. */
-    void configureSemiSync(long timeoutMillis, boolean isReplicaSideOn) {
+    public void configureSemiSync(long timeoutMillis, boolean isReplicaSideOn) {
         setAckTimeout(timeoutMillis);
         sendsAcksAtStart = isReplicaSideOn;
     }
@@ -1262,16 +1262,16 @@ public final class SimServer {
     }
 
     /** The model's receiver does not time out between two heartbeats. */
-    void setHeartbeat(double seconds) {
+    public void setHeartbeat(double seconds) {
         heartbeatSeconds = seconds;
         settings = null;
     }
 
-    double heartbeatSeconds() {
+    public double heartbeatSeconds() {
         return heartbeatSeconds;
     }
 
-    int netTimeoutSeconds() {
+    public int netTimeoutSeconds() {
         return netTimeoutSeconds;
     }
 
@@ -1285,12 +1285,12 @@ public final class SimServer {
     }
 
     /** The receiver ends after this many failed attempts to connect. */
-    void setRetryCount(int count) {
+    public void setRetryCount(int count) {
         retryCount = count;
     }
 
     /** The receiver ends with an error that is not about its connection. */
-    void failReceiver(String error) {
+    public void failReceiver(String error) {
         stopReceiver();
         receiverError = error;
     }
@@ -1392,7 +1392,7 @@ public final class SimServer {
         return names;
     }
 
-    void alterEvent(String name, boolean isMaster, boolean isEnabled) {
+    public void alterEvent(String name, boolean isMaster, boolean isEnabled) {
         events.put(
                 name,
                 !isMaster ? EventState.REPLICA_SIDE_DISABLED : isEnabled ? EventState.ENABLED : EventState.DISABLED);
@@ -1430,7 +1430,7 @@ public final class SimServer {
     }
 
     /** Removes transactions from the end of the binary log, and from the data. */
-    void truncate(int count) {
+    public void truncate(int count) {
         if (count == 0) {
             return;
         }
@@ -1509,28 +1509,28 @@ public final class SimServer {
     }
 
     /** Restarts it with the other server's id, as after copying an option file. */
-    void restartWithIdOf(SimServer other) {
+    public void restartWithIdOf(SimServer other) {
         restartWithId(other.idIndex);
     }
 
     /** @param id as in {@link Backup} */
-    void restartWithId(int id) {
+    public void restartWithId(int id) {
         restart(true);
         idIndex = id;
     }
 
     /** All servers start in the same second, unless this is called before the first probe. */
-    void setStartedEarlier(int seconds) {
+    public void setStartedEarlier(int seconds) {
         run -= seconds;
     }
 
     /** PostgreSQL does so when a standby is promoted, and at the end of a point-in-time recovery. */
-    void beginTimeline() {
+    public void beginTimeline() {
         timeline++;
     }
 
     /** MySQL's {@code reset master}: it keeps its data, and forgets its GTIDs. */
-    void resetGtids() {
+    public void resetGtids() {
         recentWrites.clear();
         preparedAtCrash = 0;
         binlog.clear();
@@ -1540,12 +1540,12 @@ public final class SimServer {
     }
 
     /** MySQL's {@code gtid_mode = OFF}. Changes only the status: replication works as before. */
-    void disableGtids() {
+    public void disableGtids() {
         hasGtids = false;
     }
 
     /** Adds a running channel from a server of another cluster, which sends nothing; an empty id removes it. */
-    void setOutsideSource(String id) {
+    public void setOutsideSource(String id) {
         outsideSourceId = id;
     }
 
@@ -1555,7 +1555,7 @@ public final class SimServer {
     }
 
     /** Changes only what a check of the privileges finds. */
-    void setMissingPrivileges(String... names) {
+    public void setMissingPrivileges(String... names) {
         missingPrivileges = new MissingPrivileges(List.of(names), "'admin'@'%'");
     }
 
@@ -1580,12 +1580,12 @@ public final class SimServer {
         diskFullSince = isFull ? servers.now() : -1;
     }
 
-    boolean isDiskFull() {
+    public boolean isDiskFull() {
         return diskFullSince >= 0;
     }
 
     /** A client of this master holds {@code flush tables with read lock}, until it unlocks or is killed. */
-    void setGlobalLock(boolean isHeld) {
+    public void setGlobalLock(boolean isHeld) {
         hasGlobalLock = isHeld;
     }
 
@@ -1594,7 +1594,7 @@ public final class SimServer {
         isApplierBlocked = isBlocked;
     }
 
-    boolean isApplierBlocked() {
+    public boolean isApplierBlocked() {
         return isApplierBlocked;
     }
 
@@ -1614,7 +1614,7 @@ public final class SimServer {
     }
 
     /** A slow network: the receiver stays connected, but gets each transaction this much later. */
-    long receiveLagMillis() {
+    public long receiveLagMillis() {
         return receiveLagMillis;
     }
 
@@ -1627,7 +1627,7 @@ public final class SimServer {
         committingClient = client;
     }
 
-    String committingClient() {
+    public String committingClient() {
         return isMariaDb ? committingClient : "";
     }
 
@@ -1773,13 +1773,13 @@ public final class SimServer {
     }
 
     /** Whether another server has the same id. */
-    boolean hasTwin() {
+    public boolean hasTwin() {
         return servers.all().stream()
                 .anyMatch(other -> other != this && other.id().equals(id()));
     }
 
     /** As in its status. */
-    String id() {
+    public String id() {
         if (isPostgres) {
             return "system" + systemId;
         }
@@ -1885,7 +1885,7 @@ public final class SimServer {
     }
 
     /** One line for the trace. */
-    String describe() {
+    public String describe() {
         return this + ": " + state + (isWritable ? ", writable" : "") + ", has " + gtids(logged)
                 + (waitsForAcks ? ", waits for ACKs (" + waiting.size() + " commits)" : "")
                 + (source == null

@@ -24,13 +24,13 @@ import java.util.function.BiPredicate;
  */
 public final class SimServers {
 
-    static final int MAX_SERVERS = 8;
+    public static final int MAX_SERVERS = 8;
 
     /** A server that is reinstalled gets a new id. */
     static final int MAX_IDS = 48;
 
     /** A virtual IP address or a load balancer. It leads to the first server, until it is reassigned. */
-    static final HostPort VIRTUAL = new HostPort("virtual", 3306);
+    public static final HostPort VIRTUAL = new HostPort("virtual", 3306);
 
     /** The semi-sync timeout that the documentation asks for. */
     public static final long DAY_MILLIS = 86_400_000;
@@ -132,26 +132,26 @@ public final class SimServers {
         network = isConnected;
     }
 
-    boolean isConnected(SimServer replica, SimServer source) {
+    public boolean isConnected(SimServer replica, SimServer source) {
         return network.test(replica, source);
     }
 
-    void reassignVirtualAddress(SimServer server) {
+    public void reassignVirtualAddress(SimServer server) {
         virtualIndex = server.index();
         isVirtualDown = false;
     }
 
-    void setVirtualAddressDown(boolean isDown) {
+    public void setVirtualAddressDown(boolean isDown) {
         isVirtualDown = isDown;
     }
 
     /** Whether the address drops all packets, whatever the state of its server. */
-    boolean isDown(HostPort address) {
+    public boolean isDown(HostPort address) {
         return isVirtualDown && address.equals(VIRTUAL);
     }
 
     /** An id that no server has had. */
-    int nextId() {
+    public int nextId() {
         return ids++;
     }
 

@@ -7,6 +7,10 @@ import io.heliograph.command.failover.RoleState;
 import io.heliograph.failover.control.Effect;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.model.ClusterStatus;
+import io.heliograph.failover.sim.check.Erasures;
+import io.heliograph.failover.sim.check.Promises;
+import io.heliograph.failover.sim.check.RareStates;
+import io.heliograph.failover.sim.check.Safety;
 import io.heliograph.fsm.CommandResult;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -28,10 +32,10 @@ import org.jspecify.annotations.Nullable;
  * every latency and every election, so that a run can be repeated. {@link Safety} checks its properties at every event,
  * in scripted scenarios as in random histories. A failure is an {@link AssertionError} with the seed and the trace.
  */
-final class Simulation {
+public final class Simulation {
 
-    static final String ALIAS = "orders";
-    static final String PREFIX = "mysql/master";
+    public static final String ALIAS = "orders";
+    public static final String PREFIX = "mysql/master";
     static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     /** Servers replicate once in this period. */
@@ -41,12 +45,12 @@ final class Simulation {
     private static final int TRACE_LINES = Integer.getInteger("simulation.trace", 200);
 
     /** What goes wrong with one statement of Heliograph. */
-    record Interference(long delayMillis, boolean losesResponse, boolean isError) {
-        static final Interference NONE = new Interference(0, false, false);
-        static final Interference LOST_RESPONSE = new Interference(0, true, false);
-        static final Interference ERROR = new Interference(0, false, true);
+    public record Interference(long delayMillis, boolean losesResponse, boolean isError) {
+        public static final Interference NONE = new Interference(0, false, false);
+        public static final Interference LOST_RESPONSE = new Interference(0, true, false);
+        public static final Interference ERROR = new Interference(0, false, true);
 
-        static Interference late(long millis) {
+        public static Interference late(long millis) {
             return new Interference(millis, false, false);
         }
     }
@@ -65,36 +69,36 @@ final class Simulation {
         }
     }
 
-    final long seed;
-    final Setup setup;
-    final SplittableRandom random;
-    final Network network;
-    final SimHooks hooks;
-    final SimServers servers = new SimServers();
-    final SimLog log = new SimLog(this);
-    final Applications applications = new Applications(this);
-    final Safety safety = new Safety(this);
-    final SimCatalogs catalogs = new SimCatalogs();
-    final SimRebuilds rebuilds = new SimRebuilds(this);
-    final Erasures erasures = new Erasures(this);
-    final Promises promises = new Promises(this);
-    final SimOperator operator = new SimOperator(this);
-    final List<SimNode> nodes = new ArrayList<>();
+    public final long seed;
+    public final Setup setup;
+    public final SplittableRandom random;
+    public final Network network;
+    public final SimHooks hooks;
+    public final SimServers servers = new SimServers();
+    public final SimLog log = new SimLog(this);
+    public final Applications applications = new Applications(this);
+    public final Safety safety = new Safety(this);
+    public final SimCatalogs catalogs = new SimCatalogs();
+    public final SimRebuilds rebuilds = new SimRebuilds(this);
+    public final Erasures erasures = new Erasures(this);
+    public final Promises promises = new Promises(this);
+    public final SimOperator operator = new SimOperator(this);
+    public final List<SimNode> nodes = new ArrayList<>();
 
     /** The extra time that a packet takes to or from each server. */
-    final long[] distanceMillis = new long[SimServers.MAX_SERVERS];
+    public final long[] distanceMillis = new long[SimServers.MAX_SERVERS];
 
     /** Decides the fate of each statement, by its server and its text in {@link SimExecution}. */
-    BiFunction<SimServer, String, Interference> interference = (server, statement) -> Interference.NONE;
+    public BiFunction<SimServer, String, Interference> interference = (server, statement) -> Interference.NONE;
 
     /** Sees each effect after the environment has begun to carry it out. */
-    BiConsumer<SimNode, Effect> effectListener = (node, effect) -> {};
+    public BiConsumer<SimNode, Effect> effectListener = (node, effect) -> {};
 
     /** Runs after each command that has changed the cluster. */
-    Runnable commitListener = () -> {};
+    public Runnable commitListener = () -> {};
 
     /** When the last statement that a fault has delayed, or whose response it has dropped, ends or times out. */
-    long interferenceEndsAt;
+    public long interferenceEndsAt;
 
     private final PriorityQueue<Scheduled> queue = new PriorityQueue<>();
     private final List<Line> trace = new ArrayList<>();
@@ -102,7 +106,7 @@ final class Simulation {
     private long order;
 
     /** Starts the servers and the nodes; {@code node0} wins the first election. */
-    Simulation(long seed, Setup setup) {
+    public Simulation(long seed, Setup setup) {
         this.seed = seed;
         this.setup = setup;
         this.random = new SplittableRandom(seed);
@@ -166,41 +170,41 @@ final class Simulation {
     // ---- the cluster
 
     /** The server {@code dbN}. */
-    SimServer db(int number) {
+    public SimServer db(int number) {
         return servers.all().get(number - 1);
     }
 
     /** As committed. */
-    RegisteredCluster cluster() {
+    public RegisteredCluster cluster() {
         return log.state().clusters().get(ALIAS).orElseThrow();
     }
 
     /** The published master, even while its keys are blank. */
-    SimServer master() {
+    public SimServer master() {
         return servers.get(cluster().master().address());
     }
 
     /** The running or last switchover or failover. */
-    Reparent reparent() {
+    public Reparent reparent() {
         return Objects.requireNonNull(cluster().reparentOrNull(), "no reparent has begun");
     }
 
-    List<SimServer> writable() {
+    public List<SimServer> writable() {
         return servers.all().stream().filter(SimServer::isWritable).toList();
     }
 
-    SimNode leader() {
+    public SimNode leader() {
         return Objects.requireNonNull(log.leader(), "no node leads");
     }
 
     /** The status that the leader shows. */
-    ClusterStatus status() {
+    public ClusterStatus status() {
         return Objects.requireNonNull(leader().status(), "the leader shows no status");
     }
 
     // ---- time
 
-    long now() {
+    public long now() {
         return servers.now();
     }
 
@@ -208,11 +212,11 @@ final class Simulation {
         queue.add(new Scheduled(Math.max(time, now()), order++, action));
     }
 
-    void after(long millis, Runnable action) {
+    public void after(long millis, Runnable action) {
         at(now() + millis, action);
     }
 
-    void every(long millis, Runnable action) {
+    public void every(long millis, Runnable action) {
         after(millis, () -> {
             action.run();
             every(millis, action);
@@ -220,7 +224,7 @@ final class Simulation {
     }
 
     /** After {@code delay}, runs {@code then} as soon as the condition holds, or {@code onTimeout} at the deadline. */
-    void await(long delay, BooleanSupplier condition, long deadline, Runnable then, Runnable onTimeout) {
+    public void await(long delay, BooleanSupplier condition, long deadline, Runnable then, Runnable onTimeout) {
         if (now() + delay > deadline) {
             at(deadline, onTimeout);
             return;
@@ -234,12 +238,12 @@ final class Simulation {
         });
     }
 
-    void run(long millis) {
+    public void run(long millis) {
         runUntil(() -> false, millis);
     }
 
     /** Returns false if the condition has not held after any event within this time. */
-    boolean runUntil(BooleanSupplier condition, long millis) {
+    public boolean runUntil(BooleanSupplier condition, long millis) {
         long end = now() + millis;
         while (!condition.getAsBoolean()) {
             if (queue.element().time() > end) {
@@ -258,12 +262,12 @@ final class Simulation {
     }
 
     /** Fails unless the condition holds within this time. */
-    void expect(String what, long millis, BooleanSupplier condition) {
+    public void expect(String what, long millis, BooleanSupplier condition) {
         check(runUntil(condition, millis), "not within " + millis + " ms: " + what);
     }
 
     /** Fails unless the condition holds throughout this time. */
-    void expectAlways(String what, long millis, BooleanSupplier condition) {
+    public void expectAlways(String what, long millis, BooleanSupplier condition) {
         check(!runUntil(() -> !condition.getAsBoolean(), millis), "no longer true: " + what);
     }
 
@@ -275,7 +279,7 @@ final class Simulation {
         return latency() + distanceMillis[server.index()];
     }
 
-    boolean happens(double probability) {
+    public boolean happens(double probability) {
         return probability > 0 && random.nextDouble() < probability;
     }
 
@@ -348,16 +352,16 @@ final class Simulation {
         erasures.onRestore();
     }
 
-    void trace(String text) {
+    public void trace(String text) {
         trace.add(new Line(now(), text));
     }
 
     /** Everything that has happened, one line for each event. */
-    List<String> trace() {
+    public List<String> trace() {
         return trace.stream().map(Line::toString).toList();
     }
 
-    void check(boolean holds, String problem) {
+    public void check(boolean holds, String problem) {
         if (!holds) {
             throw new AssertionError(describe(problem));
         }

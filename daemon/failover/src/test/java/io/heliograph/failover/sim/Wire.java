@@ -13,11 +13,11 @@ import java.util.Map;
  * What remains of a report that another node sends. It is far cheaper than the codec, to which {@code WireTest}
  * holds it.
  */
-final class Wire {
+public final class Wire {
 
     private Wire() {}
 
-    static Report transmit(Report report) {
+    public static Report transmit(Report report) {
         Map<String, Map<HostPort, ProbeResult>> clusters = new HashMap<>();
         report.clusters().forEach((alias, servers) -> {
             Map<HostPort, ProbeResult> sent = new HashMap<>(servers);

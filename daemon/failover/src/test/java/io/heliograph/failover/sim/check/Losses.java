@@ -1,0 +1,123 @@
+package io.heliograph.failover.sim.check;
+
+import io.heliograph.command.Command;
+import io.heliograph.command.failover.LossOutcome;
+import io.heliograph.command.failover.Reparent;
+import io.heliograph.command.failover.Step;
+import io.heliograph.failover.explain.TimelineText;
+import io.heliograph.failover.sim.SimServer;
+import io.heliograph.failover.sim.Simulation;
+import io.heliograph.fsm.MasterChange;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Checks that a reported loss is never below the real one (S2). It compares each failover's report with all
+ * acknowledged writes of the old master that the new one lacks, whether any node could see them or not, and also those
+ * after the promotion.
+ */
+public final class Losses {
+
+    private static final Pattern TOTAL = Pattern.compile(TimelineText.lostAtMost("(\\d+) s", ""));
+
+    private record Failover(Reparent reparent, List<SimServer.Transaction> lost) {
+        String report() {
+            return reparent.timeline().stream()
+                    .filter(step -> step.type() == Step.Type.DATA_LOSS)
+                    .map(Step::text)
+                    .collect(Collectors.joining());
+        }
+    }
+
+    private final Simulation sim;
+
+    /** By old master, until that is promoted again. */
+    private final Map<SimServer, Failover> failovers = new HashMap<>();
+
+    /** A write counts from when its commit returns, which a semi-sync timeout can delay. */
+    private final Map<SimServer.Transaction, Long> acknowledgedAt = new HashMap<>();
+
+    Losses(Simulation sim) {
+        this.sim = sim;
+    }
+
+    void onAck(SimServer.Transaction transaction) {
+        acknowledgedAt.put(transaction, sim.now());
+    }
+
+    /** @param lost the acknowledged writes that the new master lacks, oldest first */
+    void onFailover(SimServer old, Reparent reparent, List<SimServer.Transaction> lost) {
+        Failover failover = new Failover(reparent, new ArrayList<>(lost));
+        failovers.put(old, failover);
+        sim.check(
+                lost.isEmpty()
+                        || !(changeOf(old).outcome() instanceof LossOutcome.Kept)
+                        || sim.safety.isUnforeseeable(lost),
+                "S2: " + lost.size() + " writes are lost, and the outcome is that none is");
+        Matcher total = TOTAL.matcher(failover.report());
+        sim.check(
+                !total.find() || lostMillis(old) <= 1_000 * Long.parseLong(total.group(1)),
+                "S2: the writes of " + lostMillis(old) + " ms are lost, and the timeline says: " + failover.report());
+    }
+
+    void onAckAfterFailover(SimServer old, SimServer.Transaction transaction) {
+        Failover failover = failovers.get(old);
+        if (failover != null) {
+            failover.lost.add(transaction);
+            sim.check(
+                    Step.first(Step.Type.NOT_FENCED, failover.reparent.timeline())
+                            .isPresent(),
+                    "S1: the replaced " + old + " acknowledges a write, and the timeline calls it fenced");
+            sim.check(
+                    failover.report().contains(TimelineText.NOT_FENCED),
+                    "S2: the report omits that " + old + " is not fenced: " + failover.report());
+        }
+    }
+
+    void onMeasured(Command.RecordLoss record) {
+        MasterChange change = sim.log.state().history().all().stream()
+                .filter(each -> each.revision().value() == record.revision())
+                .findFirst()
+                .orElseThrow();
+        SimServer old = sim.servers.get(change.from());
+        Failover failover = failovers.get(old);
+        if (failover != null && failover.reparent.id() < change.revision().index()) {
+            long lost = failover.lost.stream()
+                    .filter(each -> !sim.master().has(each) && (record.loss().isExact() || old.has(each)))
+                    .count();
+            sim.check(
+                    record.loss().count() >= lost,
+                    "S2: " + old + " had " + lost + " lost writes, and the history says " + record.loss());
+            sim.check(
+                    lost == 0 || !(change.outcome() instanceof LossOutcome.Kept),
+                    "S2: " + old + " had " + lost + " lost writes, and the outcome is that none is lost");
+        }
+        sim.check(
+                !(change.outcome() instanceof LossOutcome.Kept) || !sim.safety.findings.hasLostCommits(old),
+                "S2: " + old + " has released commits, and the outcome is that none is lost");
+    }
+
+    private MasterChange changeOf(SimServer old) {
+        return sim.log
+                .state()
+                .history()
+                .lastReplacing(Simulation.ALIAS, old.address())
+                .orElseThrow();
+    }
+
+    /** The period of acknowledged writes that the failover of this master has lost so far. */
+    public long lostMillis(SimServer old) {
+        List<SimServer.Transaction> lost =
+                failovers.containsKey(old) ? failovers.get(old).lost() : List.of();
+        return lost.isEmpty() ? 0 : acknowledgedAt.get(lost.get(lost.size() - 1)) - acknowledgedAt.get(lost.get(0));
+    }
+
+    void forget(SimServer server) {
+        failovers.remove(server);
+    }
+}

@@ -409,6 +409,7 @@ final class HeliographPractice implements Practice {
         String[] message = {""};
         await(() -> centres.stream().anyMatch(centre -> {
             JsonNode topology = topology(centre);
+            acknowledgeLoss(topology);
             message[0] = topology.path("message").asText();
             return topology.path("condition").asText().equals("errant-transactions") && message[0].contains(" lacks: ");
         }));
@@ -499,11 +500,15 @@ final class HeliographPractice implements Practice {
     }
 
     /** The operator of an asynchronous cluster acknowledges its losses, whose size {@link Safety} checks. */
-    @Override
-    public boolean isSettled(DataCentre master) {
-        if (allowsDataLoss && topology(master).path("condition").asText().equals("lost-writes")) {
+    private void acknowledgeLoss(JsonNode topology) {
+        if (allowsDataLoss && topology.path("condition").asText().equals("lost-writes")) {
             send("POST", "/v1/clusters/orders/acknowledge", "{}");
         }
+    }
+
+    @Override
+    public boolean isSettled(DataCentre master) {
+        acknowledgeLoss(topology(master));
         return hooks.isDone() && centres.stream().allMatch(centre -> isSettled(topology(centre), master.database()));
     }
 

@@ -50,12 +50,6 @@ public sealed interface Call<R> {
     /** Runs an inspection on a connection of its own. */
     record Inspect<T>(String alias, HostPort server, Inspection<T> inspection) implements Call<Outcome<T>> {}
 
-    /**
-     * Tests whether a replica, once promoted, would accept this node's replication login. Returns why it would not, in
-     * one line; empty if it would. Takes no lock, but can open a temporary replication channel on the master.
-     */
-    record TestReplicationLogin(String alias, HostPort master, HostPort replica) implements Call<Outcome<String>> {}
-
     /** True if this node was the leader after the call began, and has applied everything that was committed before. */
     record Barrier() implements Call<Boolean> {}
 

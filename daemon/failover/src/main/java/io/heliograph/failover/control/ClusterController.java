@@ -164,8 +164,7 @@ final class ClusterController {
         ServerStatus status = probe.value();
         if (status != null && cluster.needsReconciling()) {
             if (server.equals(cluster.master().address())) {
-                inspections.inspectMaster(
-                        cluster, observer.detector(cluster).lastWritable(), () -> observer.likelyCandidate(cluster));
+                inspections.inspectMaster(cluster, status, observer.detector(cluster).lastWritable());
             }
             inspections.inspectReplica(cluster, server, status, reconciler.memory());
         }

@@ -7,8 +7,6 @@ import io.heliograph.failover.model.MasterEvidence;
 import io.heliograph.failover.model.SemiSyncOff;
 import io.heliograph.failover.plan.Candidates;
 import io.heliograph.failover.plan.FencingOutlook;
-import io.heliograph.failover.plan.Ranking;
-import io.heliograph.failover.plan.Request;
 import io.heliograph.failover.reparent.Assessment;
 import io.heliograph.failover.topology.DataLoss;
 import io.heliograph.failover.topology.Isolation;
@@ -134,7 +132,7 @@ final class ClusterObserver {
                                 news,
                                 loss,
                                 Map.copyOf(inspections.missingPrivileges()),
-                                inspections.replicationLoginProblem(),
+                                inspections.missingAccounts(),
                                 inspections.privilegedUsers(),
                                 current.localEvidence().hadExtraClient(),
                                 context.isHeldByLimit(cluster),
@@ -161,20 +159,6 @@ final class ClusterObserver {
 
     Candidates.Observations observations(RegisteredCluster cluster) {
         Inspections current = inspections(cluster);
-        return new Candidates.Observations(current.missingPrivileges(), current.replicationLoginProblem());
-    }
-
-    private Candidates candidates(RegisteredCluster cluster, ClusterView view) {
-        return Candidates.forRequest(
-                cluster,
-                view,
-                Request.AUTOMATIC,
-                observations(cluster),
-                context.now().millis());
-    }
-
-    Optional<HostPort> likelyCandidate(RegisteredCluster cluster) {
-        ClusterView view = view(cluster);
-        return new Ranking(cluster, view).best(candidates(cluster, view).eligible());
+        return new Candidates.Observations(current.missingPrivileges(), current.missingAccounts());
     }
 }

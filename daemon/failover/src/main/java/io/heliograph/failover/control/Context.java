@@ -211,8 +211,7 @@ final class Context {
         work.onStarted(lastId, call, moment());
         if (call instanceof Call.ReadLocked
                 || call instanceof Call.Execute
-                || call instanceof Call.Inspect
-                || call instanceof Call.TestReplicationLogin) {
+                || call instanceof Call.Inspect) {
             adminCalls.add(lastId);
         }
         emit(new Effect.Start(lastId, call));

@@ -154,7 +154,7 @@ final class Forecasts {
                 .filter(cluster ->
                         !observer.inspections(cluster).missingPrivileges().isEmpty()
                                 || !observer.inspections(cluster)
-                                        .replicationLoginProblem()
+                                        .missingAccounts()
                                         .isEmpty())
                 .map(cluster -> observer.assess(context.state(), cluster, observer.view(cluster))
                         .handicaps())

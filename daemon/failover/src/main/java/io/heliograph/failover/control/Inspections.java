@@ -5,8 +5,8 @@ import io.heliograph.failover.db.MissingPrivileges;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.Moment;
+import io.heliograph.failover.model.ProbeResult;
 import io.heliograph.failover.model.Sample;
-import io.heliograph.failover.plan.Candidates;
 import io.heliograph.failover.plan.FencingOutlook;
 import io.heliograph.failover.roles.RoleMemory;
 import io.heliograph.fsm.RegisteredCluster;
@@ -14,17 +14,17 @@ import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The periodic reads of what a probe does not show: privileges, users, scheduled events, schemas, tables and the
- * replication login. Probes trigger them, and each read has its own interval.
+ * The periodic reads of what a probe does not show: privileges, users, scheduled events, schemas, tables and
+ * replication accounts. Probes trigger them, and each read has its own interval.
  */
 final class Inspections {
 
@@ -38,14 +38,10 @@ final class Inspections {
 
     private static final int PROBES_PER_PRIVILEGES_CHECK = 60;
 
-    /**
-     * While privileges are missing, or the replication login fails, so that the operator sees the effect of a repair.
-     */
+    /** While privileges or accounts are missing, so that the operator sees the effect of a repair. */
     private static final Duration AWAIT_REPAIR_INTERVAL = Duration.ofSeconds(5);
 
     private static final int PROBES_PER_USERS_READ = 20;
-
-    private static final int PROBES_PER_LOGIN_TEST = 30;
 
     /** The reads of one master. A result that arrives late stays with the master that it was read from. */
     private static final class MasterReads {
@@ -67,15 +63,8 @@ final class Inspections {
 
         private @Nullable Moment eventsQueried;
 
-        /** See {@link Candidates.Observations#replicationLoginProblem}. */
-        private String replicationLoginProblem = "";
-
-        /** When that is tested next; null while a test runs. */
-        private @Nullable Moment nextLoginTest;
-
-        MasterReads(HostPort master, Moment firstLoginTest) {
+        MasterReads(HostPort master) {
             this.master = master;
-            this.nextLoginTest = firstLoginTest;
         }
     }
 
@@ -96,6 +85,12 @@ final class Inspections {
 
     private final Map<HostPort, Moment> nextEventsRead = new HashMap<>();
 
+    /** See {@link Inspection.ReadMissingAccounts}. Accounts replicate, so this outlasts a change of master. */
+    private Map<HostPort, String> missingAccounts = Map.of();
+    /** The servers of the last read of the accounts. */
+    private List<HostPort> accountsReadFor = List.of();
+
+    private @Nullable Moment nextAccountsRead;
     private @Nullable MasterReads ofMaster;
     private @Nullable MasterReads ofPreviousMaster;
 
@@ -110,7 +105,7 @@ final class Inspections {
     /** Call for the first master too, before any read. */
     void onNewMaster(HostPort master) {
         ofPreviousMaster = ofMaster;
-        ofMaster = new MasterReads(master, context.moment().plus(timeFor(PROBES_PER_LOGIN_TEST)));
+        ofMaster = new MasterReads(master);
     }
 
     private MasterReads ofMaster() {
@@ -131,8 +126,8 @@ final class Inspections {
         return ofMaster().privilegedUsers;
     }
 
-    String replicationLoginProblem() {
-        return ofMaster().replicationLoginProblem;
+    Map<HostPort, String> missingAccounts() {
+        return missingAccounts;
     }
 
     /** The disabled events of the current or the previous master; empty without a recent read. */
@@ -194,14 +189,10 @@ final class Inspections {
      * Call for a successful probe of the master.
      *
      * @param lastWritable see {@link FailureDetector#lastWritable()}
-     * @param likelyCandidate the replica with which the replication login is tested; empty for none
      */
-    void inspectMaster(
-            RegisteredCluster cluster,
-            @Nullable ServerStatus lastWritable,
-            Supplier<Optional<HostPort>> likelyCandidate) {
+    void inspectMaster(RegisteredCluster cluster, ServerStatus status, @Nullable ServerStatus lastWritable) {
         refreshDisabledEvents(cluster);
-        testReplicationLogin(cluster, likelyCandidate);
+        refreshAccounts(cluster, status);
         refreshPrivilegedUsers(cluster, lastWritable);
     }
 
@@ -220,34 +211,32 @@ final class Inspections {
         }
     }
 
-    /**
-     * The test can open a channel on the master, so it waits while that is the operator's. One that gets no answer
-     * leaves the last result.
-     */
-    private void testReplicationLogin(RegisteredCluster cluster, Supplier<Optional<HostPort>> likelyCandidate) {
-        MasterReads current = ofMaster();
-        long millis = context.now().millis();
+    /** A read that fails counts as nothing missing. It waits until every server has been probed. */
+    private void refreshAccounts(RegisteredCluster cluster, ServerStatus master) {
         if (!cluster.policy().isAutomatic()) {
-            current.replicationLoginProblem = "";
+            missingAccounts = Map.of();
+            accountsReadFor = List.of();
             return;
         }
-        if (current.nextLoginTest == null
-                || !context.hasCome(current.nextLoginTest)
-                || cluster.isReparenting()
-                || context.state().pausedUntil(cluster) > millis
-                || cluster.isInMaintenance(current.master, millis)) {
+        if (cluster.isReparenting()
+                || (cluster.servers().equals(accountsReadFor) && !context.hasCome(nextAccountsRead))) {
             return;
         }
-        likelyCandidate.get().ifPresent(candidate -> {
-            current.nextLoginTest = null;
-            context.call(new Call.TestReplicationLogin(alias, current.master, candidate), result -> {
-                result.value().result().ifPresent(problem -> current.replicationLoginProblem = problem);
-                current.nextLoginTest = result.received()
-                        .plus(
-                                current.replicationLoginProblem.isEmpty()
-                                        ? timeFor(PROBES_PER_LOGIN_TEST)
-                                        : AWAIT_REPAIR_INTERVAL);
-            });
+        Map<HostPort, ProbeResult> report = probes.report(alias);
+        if (!report.keySet().containsAll(cluster.servers())) {
+            return;
+        }
+        accountsReadFor = cluster.servers();
+        nextAccountsRead = context.moment().plus(timeFor(PROBES_PER_PRIVILEGES_CHECK));
+        Set<HostPort> connected = new HashSet<>(report.keySet());
+        connected.removeIf(
+                server -> !Objects.requireNonNull(report.get(server)).server().receivesFrom(master));
+        Inspection.ReadMissingAccounts read = new Inspection.ReadMissingAccounts(cluster.servers(), connected);
+        context.call(new Call.Inspect<>(alias, ofMaster().master, read), result -> {
+            missingAccounts = result.value().result().orElse(Map.of());
+            if (!missingAccounts.isEmpty()) {
+                nextAccountsRead = result.received().plus(AWAIT_REPAIR_INTERVAL);
+            }
         });
     }
 

@@ -188,7 +188,7 @@ final class WorkQueue {
             return 1;
         } else if (call instanceof Call.ReadLocked || call instanceof Call.Execute) {
             return 2;
-        } else if (call instanceof Call.Inspect || call instanceof Call.TestReplicationLogin) {
+        } else if (call instanceof Call.Inspect) {
             return 4;
         }
         return usesLog(call) ? ROUND_LOAD : 0;

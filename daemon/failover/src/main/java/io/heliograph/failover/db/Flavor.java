@@ -26,10 +26,6 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
 
     private static final Pattern PATCH = Pattern.compile("\\d+\\.\\d+\\.(\\d{1,9})");
 
-    /** Counts the statements that change accounts, including replicated ones. Needs no privilege. */
-    static final String ACCOUNT_STATEMENTS =
-            "show global status where variable_name regexp '^Com_((create|alter|rename|drop)_user|set_password|grant|revoke|revoke_all)$'";
-
     /** As in {@code @@version}. */
     final String fullVersion;
 
@@ -324,22 +320,10 @@ public abstract sealed class Flavor permits MariaDbFlavor, MySqlFlavor {
     public abstract String globalStatusTable();
 
     /**
-     * Queries whose results change when an account is created, dropped or altered, and rarely otherwise. Some need the
-     * {@link #accountsPrivileges}.
-     */
-    public abstract List<String> accountsVersionQueries();
-
-    /**
      * Let the admin user see the replication accounts, which users may write, and which clients
      * {@link #canBypassReadOnly}.
      */
     public abstract List<String> accountsPrivileges();
-
-    /**
-     * Selects the accounts whose passwords have a lifetime. It ends in its {@code where} clause, which can use the
-     * column {@code user}.
-     */
-    public abstract String expiringAccountsQuery();
 
     /**
      * An option that opens a port which {@code max_connections} does not limit, with an example value. It needs a

@@ -1,6 +1,8 @@
 package io.heliograph.failover.db;
 
+import io.heliograph.net.HostPort;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /**
@@ -21,6 +23,14 @@ public sealed interface Inspection<T> {
 
     /** Lists the privileges that this node's user lacks for a switchover. Also reads the binary log's filters. */
     record ReadMissingPrivileges() implements Inspection<MissingPrivileges> {}
+
+    /**
+     * On a master, finds the servers for which the replication user has no account. Each gets a clause that says so.
+     *
+     * @param connected those of the servers that receive from this master
+     */
+    record ReadMissingAccounts(List<HostPort> servers, Set<HostPort> connected)
+            implements Inspection<Map<HostPort, String>> {}
 
     /** Lists the connected users that can write despite {@code read_only}. */
     record ReadPrivilegedUsers() implements Inspection<List<String>> {}

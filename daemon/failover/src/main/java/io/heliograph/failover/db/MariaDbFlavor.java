@@ -289,22 +289,9 @@ final class MariaDbFlavor extends Flavor {
         return Optional.of("set global rpl_semi_sync_slave_kill_conn_timeout = 1");
     }
 
-    /** There is no counter for {@code SET PASSWORD}. */
-    @Override
-    public List<String> accountsVersionQueries() {
-        return List.of(
-                ACCOUNT_STATEMENTS, "select sum(crc32(concat(user, host, priv))) as accounts from mysql.global_priv");
-    }
-
     @Override
     public List<String> accountsPrivileges() {
         return List.of("select on mysql.*");
-    }
-
-    @Override
-    public String expiringAccountsQuery() {
-        return "select user from mysql.global_priv where coalesce(nullif(json_value(priv, '$.password_lifetime'), -1),"
-                + " @@global.default_password_lifetime) > 0";
     }
 
     @Override

@@ -286,22 +286,12 @@ final class MySqlFlavor extends Flavor {
     }
 
     @Override
-    public List<String> accountsVersionQueries() {
-        return List.of(ACCOUNT_STATEMENTS);
-    }
-
-    @Override
     public List<String> accountsPrivileges() {
         return List.of(
                 "select (user, host, password_lifetime, repl_slave_priv, insert_priv, update_priv, delete_priv) on mysql.user",
                 "select on mysql.db",
                 "select on mysql.tables_priv",
                 "select on mysql.role_edges");
-    }
-
-    @Override
-    public String expiringAccountsQuery() {
-        return "select user from mysql.user where coalesce(password_lifetime, @@global.default_password_lifetime) > 0";
     }
 
     @Override

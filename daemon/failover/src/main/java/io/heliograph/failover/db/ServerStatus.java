@@ -442,6 +442,10 @@ public record ServerStatus(
         return sources.isEmpty() ? -1 : sources.get(0).lagSeconds();
     }
 
+    public boolean receivesFrom(ServerStatus master) {
+        return sources.stream().anyMatch(source -> source.isReceiving() && source.id().equals(master.id()));
+    }
+
     /** Whether both replication threads are started for every source. The receiver may still be connecting. */
     public boolean isReplicating() {
         return !sources.isEmpty() && sources.stream().allMatch(source -> source.isStarted() && source.isApplying());

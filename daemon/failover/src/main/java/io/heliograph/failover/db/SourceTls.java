@@ -3,7 +3,6 @@ package io.heliograph.failover.db;
 import java.util.Collections;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
 /**
  * The TLS options with which a replica connects to its source (MySQL manual, "CHANGE REPLICATION SOURCE TO Statement").
@@ -89,10 +88,5 @@ public record SourceTls(Map<String, String> options) {
 
     public boolean isEnabled() {
         return "Yes".equals(options.get(ENABLED));
-    }
-
-    /** Whether the options name certificates, which can expire. */
-    public boolean usesCertificates() {
-        return isEnabled() && Stream.of("ssl_ca", "ssl_capath", "ssl_cert").anyMatch(options::containsKey);
     }
 }

@@ -146,8 +146,8 @@ public final class ReadinessText {
         return replica + " is still connected to the master, which may be alive";
     }
 
-    public static String replicationLoginFails(String problem) {
-        return "the replication login does not work: " + problem + "; correct topology.replication, or the account";
+    public static String lacksReplicationAccount(String alias, HostPort server, String cause) {
+        return server + " could not replicate after a change of master: " + cause + "; see heliograph doctor " + alias;
     }
 
     public static String dataCentreFailure(@Nullable String dataCentre) {

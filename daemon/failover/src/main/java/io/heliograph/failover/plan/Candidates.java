@@ -116,12 +116,11 @@ public final class Candidates {
      * What a node has learned before an automatic failover, and no status shows.
      *
      * @param missingPrivileges by server; no entry if none are missing, or that is unknown
-     * @param replicationLoginProblem why a new master would refuse this node's replication login; empty if it would
-     *     not, or that is unknown
+     * @param missingAccounts by server, why it could not log in to a new master; no entry if that is unknown
      */
-    public record Observations(Map<HostPort, MissingPrivileges> missingPrivileges, String replicationLoginProblem) {
+    public record Observations(Map<HostPort, MissingPrivileges> missingPrivileges, Map<HostPort, String> missingAccounts) {
 
-        public static final Observations NONE = new Observations(Map.of(), "");
+        public static final Observations NONE = new Observations(Map.of(), Map.of());
 
         public MissingPrivileges missingOn(HostPort server) {
             return missingPrivileges.getOrDefault(server, MissingPrivileges.NONE);

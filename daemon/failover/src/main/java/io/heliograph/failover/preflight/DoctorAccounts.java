@@ -1,5 +1,7 @@
 package io.heliograph.failover.preflight;
 
+import static io.heliograph.failover.db.client.ReplicationAccounts.resolve;
+
 import io.heliograph.failover.db.OptionFile;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
@@ -17,7 +19,6 @@ import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.net.SocketException;
-import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -256,15 +257,6 @@ final class DoctorAccounts {
                 .flatMap(node ->
                         Stream.of(User.MONITOR, User.ADMIN).flatMap(user -> node.login(user, server).result().stream()))
                 .anyMatch(login -> !login.lacking().isEmpty());
-    }
-
-    /** The host's IP address; empty if it cannot be resolved. */
-    static Stream<String> resolve(String host) {
-        try {
-            return Stream.of(NetUtil.toAddressString(InetAddress.getByName(host)));
-        } catch (UnknownHostException e) {
-            return Stream.empty();
-        }
     }
 
     /** Excludes loopback: in an account, it would mean the database server itself. */

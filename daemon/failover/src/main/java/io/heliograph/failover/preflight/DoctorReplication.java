@@ -6,6 +6,7 @@ import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerNeeds.Account;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.db.SourceTls;
+import io.heliograph.failover.db.client.ReplicationAccounts;
 import io.heliograph.failover.db.client.ReplicationLogin;
 import io.heliograph.failover.db.client.ReplicationTest;
 import io.heliograph.failover.model.Checklist.Need;
@@ -14,11 +15,10 @@ import io.heliograph.failover.preflight.NodeLogins.Logins;
 import io.heliograph.failover.runtime.LiveController.User;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Checks that each server can log in to the others as the replication user. */
@@ -95,11 +95,8 @@ final class DoctorReplication {
             exam.add(server, Need.SWITCHOVER, State.OK, subject + " can replicate");
             return;
         }
-        List<String> names = DoctorAccounts.resolve(server.host()).anyMatch(account.host()::equals)
-                ? List.of(account.host(), server.host())
-                : List.of(account.host());
-        Optional<Boolean> exists =
-                exam.queryMaster(connections, admin -> () -> admin.hasReplicationAccount(account.user(), names));
+        Optional<Boolean> exists = exam.queryMaster(
+                connections, admin -> () -> admin.replicationAccounts().exists(account.user(), server, account.host()));
         if (!exists.orElse(true)) {
             exam.add(server, Need.SWITCHOVER, State.MISSING, subject + " has no account that may replicate");
         } else if (result != null) {
@@ -120,35 +117,15 @@ final class DoctorReplication {
         }
     }
 
-    /**
-     * The IP addresses from which each server may connect to the others: usually its own. If the master sees a
-     * replica come from elsewhere, because of NAT or a second interface, that replica gets every address that
-     * belongs to no server.
-     */
     private Map<HostPort, List<String>> clientAddresses() {
-        Map<HostPort, List<String>> addresses = new LinkedHashMap<>();
-        for (HostPort server : exam.servers) {
-            // Linux connects from 127.0.0.1, whichever loopback address the server listens on
-            addresses.put(
-                    server,
-                    DoctorAccounts.resolve(server.host())
-                            .map(ip -> ip.startsWith("127.") ? "127.0.0.1" : ip)
-                            .toList());
-        }
-        List<String> seen = exam.queryMaster(connections, admin -> admin::replicaHosts).orElse(List.of()).stream()
-                .distinct()
-                .flatMap(DoctorAccounts::resolve)
-                .toList();
-        List<String> unexplained = seen.stream()
-                .filter(ip -> !addresses.containsValue(List.of(ip)))
-                .toList();
-        String id = connections.get(exam.master).last().id();
-        addresses.replaceAll((server, own) -> {
-            boolean isConnected = connections.get(server).last().sources().stream()
-                    .anyMatch(source -> source.isReceiving() && source.id().equals(id));
-            return isConnected && !unexplained.isEmpty() && Collections.disjoint(own, seen) ? unexplained : own;
-        });
-        return addresses;
+        ServerStatus master = connections.get(exam.master).last();
+        return ReplicationAccounts.clientAddresses(
+                exam.servers,
+                exam.servers.stream()
+                        .filter(server -> connections.get(server).last().receivesFrom(master))
+                        .collect(Collectors.toSet()),
+                exam.queryMaster(connections, admin -> admin.replicationAccounts()::replicaHosts)
+                        .orElse(List.of()));
     }
 
     /** Tests whether the master could replicate from a replica. */

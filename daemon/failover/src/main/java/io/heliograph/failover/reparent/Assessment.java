@@ -367,11 +367,14 @@ public record Assessment(
     /** What would keep a failover from fencing or repointing a server. */
     public List<Blocker> handicaps() {
         List<Blocker> handicaps = new ArrayList<>();
-        if (!observations.replicationLoginProblem().isEmpty()) {
-            handicaps.add(new Blocker(
-                    Blocker.Kind.REPLICATION_TEST_FAILED,
-                    ReadinessText.replicationLoginFails(observations.replicationLoginProblem())));
-        }
+        observations.missingAccounts().forEach((server, cause) -> {
+            if (cluster.servers().contains(server)) {
+                handicaps.add(new Blocker(
+                        Blocker.Kind.REPLICATION_TEST_FAILED,
+                        server,
+                        ReadinessText.lacksReplicationAccount(cluster.alias(), server, cause)));
+            }
+        });
         Stream.concat(Stream.of(master()), replicas())
                 .filter(server -> !missingOn(server).isEmpty())
                 .forEach(server -> handicaps.add(privilegeBlocker(server, "")));
@@ -446,7 +449,7 @@ public record Assessment(
                         && at(server).server().isReplicating()
                         // it may have stopped receiving, as with a full disk
                         && at(server).server().lagSeconds() <= Candidates.MAX_LAG_SECONDS
-                        && observations.replicationLoginProblem().isEmpty())
+                        && !observations.missingAccounts().containsKey(server))
                 .toList();
         if (isAsynchronous()) {
             return remaining.isEmpty()

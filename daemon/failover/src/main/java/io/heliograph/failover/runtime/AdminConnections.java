@@ -13,19 +13,12 @@ import io.heliograph.failover.db.client.MySqlAdmin;
 import io.heliograph.failover.db.client.MySqlClone;
 import io.heliograph.failover.db.client.MySqlInspector;
 import io.heliograph.failover.db.client.ReplicationLogin;
-import io.heliograph.failover.db.client.ReplicationTest;
-import io.heliograph.failover.db.client.ServerError;
-import io.heliograph.failover.db.client.ServerRequest;
 import io.heliograph.net.HostPort;
-import java.io.IOException;
-import java.time.Duration;
 import java.util.Comparator;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,40 +33,9 @@ public final class AdminConnections implements AutoCloseable {
             "this node has no replication user; set topology.replication in its configuration";
     private static final String NO_LOGIN = "this node has no MySQL login; set topology.mysql in its configuration";
 
-    /**
-     *
-     * @param nanos when it ended
-     */
-    private record LoginTest(Input input, ReplicationTest test, long nanos) {
-
-        /** For a login that can begin to fail although the input stays the same. */
-        private static final Duration SUCCESS_TTL = Duration.ofHours(1);
-
-        /** A failure can have a cause that the input does not show. */
-        private static final Duration FAILURE_TTL = Duration.ofMinutes(5);
-
-        record Input(
-                HostPort master, HostPort replica, ReplicationLogin login, SourceTls tls, String accountsVersion) {}
-
-        boolean holdsFor(Input current, long nowNanos, MySqlInspector replica) throws IOException {
-            if (!input.equals(current)) {
-                return false;
-            }
-            boolean isRecent = nowNanos - nanos < (test.isOk() ? SUCCESS_TTL : FAILURE_TTL).toNanos();
-            return isRecent
-                    || (test.isOk()
-                            && !input.tls().usesCertificates()
-                            && !replica.mayPasswordExpire(input.login().user()));
-        }
-    }
-
     private final @Nullable DatabaseProbe probe;
     private final Function<String, @Nullable ReplicationLogin> replication;
     private final Map<String, Map<HostPort, MySqlAdmin>> clusters = new ConcurrentHashMap<>();
-    private final LongSupplier nanoTime;
-
-    /** The last one for each replica, so that a change of the likely candidate repeats none. */
-    private final Map<HostPort, LoginTest> loginTests = new ConcurrentHashMap<>();
 
     /**
      * By cluster, the TLS options that each server had when it was last read as a replica. A promotion erases them on
@@ -86,15 +48,6 @@ public final class AdminConnections implements AutoCloseable {
      * @param replication the replication user for a cluster's alias; null for none
      */
     public AdminConnections(@Nullable DatabaseProbe probe, Function<String, @Nullable ReplicationLogin> replication) {
-        this(probe, replication, System::nanoTime);
-    }
-
-    /** @param nanoTime a clock like {@link System#nanoTime}, for the age of a {@link #testReplicationLogin} */
-    public AdminConnections(
-            @Nullable DatabaseProbe probe,
-            Function<String, @Nullable ReplicationLogin> replication,
-            LongSupplier nanoTime) {
-        this.nanoTime = nanoTime;
         this.probe = probe;
         this.replication = replication;
     }
@@ -149,7 +102,12 @@ public final class AdminConnections implements AutoCloseable {
 
     /** Carries out {@link Call.Inspect}. */
     public <T> Outcome<T> inspect(String alias, HostPort server, Inspection<T> inspection) {
-        return withoutLock(alias, server, inspector -> () -> inspector.inspect(inspection));
+        if (probe == null) {
+            return Outcome.failed(Outcome.State.NOT_SENT, NO_LOGIN);
+        }
+        try (MySqlInspector inspector = new MySqlInspector(server, probe, () -> replication.apply(alias))) {
+            return outcomeOf(() -> inspector.inspect(inspection));
+        }
     }
 
     /** A clone that has not connected yet, which the caller must close. Fails if this node lacks a login. */
@@ -160,53 +118,6 @@ public final class AdminConnections implements AutoCloseable {
         }
         return Outcome.ok(
                 new MySqlClone(recipient, probe, new MySqlClone.Donor(donor, login, tlsFor(alias, recipient))));
-    }
-
-    /**
-     * Carries out {@link Call.TestReplicationLogin}, on connections of its own. Each test leaves lines in the master's
-     * error log, so its result is reused until the login or the replica's accounts change. A failure is tested again
-     * after five minutes. A success is tested again after an hour if a password or a certificate can expire.
-     */
-    public Outcome<String> testReplicationLogin(String alias, HostPort master, HostPort replica) {
-        ReplicationLogin login = replication.apply(alias);
-        if (login == null) {
-            return Outcome.ok(NO_REPLICATION_USER);
-        }
-        return withoutLock(alias, replica, source -> () -> {
-            SourceTls tls = SourceTls.of(source.status());
-            LoginTest.Input input = new LoginTest.Input(master, replica, login, tls, source.accountsVersion());
-            LoginTest last = loginTests.get(replica);
-            if (last == null || !last.holdsFor(input, nanoTime.getAsLong(), source)) {
-                last = new LoginTest(input, runLoginTest(input), nanoTime.getAsLong());
-                loginTests.put(replica, last);
-            }
-            if (last.test().result() == ReplicationTest.Result.NO_CONNECTION) {
-                throw new IOException(last.test().message());
-            }
-            return last.test().message();
-        });
-    }
-
-    private ReplicationTest runLoginTest(LoginTest.Input input) throws ServerError, IOException {
-        try (MySqlInspector master = new MySqlInspector(input.master(), Objects.requireNonNull(probe), input::login)) {
-            ServerStatus status = master.status();
-            if (!status.isWritable() || !status.sources().isEmpty()) {
-                throw new IOException(
-                        input.master() + " is no longer the master"); // a second channel would disturb its first
-            }
-            ReplicationTest test = master.testReplicationFrom(input.replica(), input.tls());
-            return test;
-        }
-    }
-
-    private <T> Outcome<T> withoutLock(
-            String alias, HostPort server, Function<MySqlInspector, ServerRequest<T>> request) {
-        if (probe == null) {
-            return Outcome.failed(Outcome.State.NOT_SENT, NO_LOGIN);
-        }
-        try (MySqlInspector admin = new MySqlInspector(server, probe, () -> replication.apply(alias))) {
-            return outcomeOf(request.apply(admin));
-        }
     }
 
     /** Closes a cluster's connections, which ends their operations and releases their locks. */

@@ -242,9 +242,6 @@ final class LiveEnvironment implements AutoCloseable {
                     id,
                     execute.server(),
                     () -> admins.execute(execute.alias(), execute.server(), execute.operation(), guard));
-        } else if (call instanceof Call.TestReplicationLogin test) {
-            onServer(
-                    id, test.replica(), () -> admins.testReplicationLogin(test.alias(), test.master(), test.replica()));
         } else {
             Call.Inspect<?> inspect = (Call.Inspect<?>) call;
             onServer(

@@ -229,16 +229,6 @@ final class SimConnections {
                 done);
     }
 
-    void testReplicationLogin(SimServer replica, Consumer<Outcome<String>> done) {
-        query(
-                replica.address(),
-                QUERY_TIMEOUT_MILLIS,
-                () -> replica.isOutOfConnections()
-                        ? tooManyConnections()
-                        : Outcome.ok(replica.acceptsReplicationLogin() ? "" : "Access denied (error 1045)"),
-                done);
-    }
-
     // ---- admin connections
 
     private <T> void enqueue(Admin admin, Consumer<Consumer<Outcome<T>>> call, Consumer<Outcome<T>> done) {

@@ -32,6 +32,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -364,8 +365,6 @@ public final class SimNode {
                 connections.execute(execute, done::accept);
             } else if (call instanceof Call.Inspect<?> inspect) {
                 inspect(sim.servers.get(inspect.server()), inspect.inspection(), done);
-            } else if (call instanceof Call.TestReplicationLogin test) {
-                connections.testReplicationLogin(sim.servers.get(test.replica()), done::accept);
             } else if (call instanceof Call.SaveErrant save) {
                 sim.rebuilds.save(SimNode.this, save.job(), done::accept);
             } else if (call instanceof Call.Copy copy) {
@@ -410,6 +409,13 @@ public final class SimNode {
                 connections.disconnectWriters(server, done::accept);
             } else if (inspection instanceof Inspection.ReadPurged) {
                 connections.readPurged(server, done::accept);
+            } else if (inspection instanceof Inspection.ReadMissingAccounts read) {
+                connections.inspect(
+                        server,
+                        master -> read.servers().stream()
+                                .filter(each -> sim.servers.get(each).lacksReplicationAccount)
+                                .collect(Collectors.toMap(each -> each, each -> "repl has no account")),
+                        done::accept);
             } else if (inspection instanceof Inspection.ReadSchemas) {
                 connections.inspect(server, sim.catalogs::schemas, done::accept);
             } else if (inspection instanceof Inspection.ReadTables) {

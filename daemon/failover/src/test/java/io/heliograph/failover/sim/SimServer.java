@@ -160,6 +160,9 @@ public final class SimServer {
     /** Whether its source options have an earlier password of the replication user. */
     public boolean hasOldPassword;
 
+    /** Whether the nodes' replication user has no account for its address. Open connections stay. */
+    public boolean lacksReplicationAccount;
+
     /** Whether the monitoring user may read MySQL's heartbeats. */
     boolean showsHeartbeats = true;
 
@@ -774,7 +777,7 @@ public final class SimServer {
             failToConnect("Aborted connection: init_connect command failed (error 1184)");
             return;
         }
-        if (!from.acceptsReplicationLogin || hasOldPassword) {
+        if (!from.acceptsReplicationLogin || hasOldPassword || lacksReplicationAccount) {
             failToConnect("Access denied (error 1045)");
             return;
         }
@@ -851,10 +854,6 @@ public final class SimServer {
 
     boolean listsBinaryLogs() {
         return listsBinaryLogs;
-    }
-
-    boolean acceptsReplicationLogin() {
-        return acceptsReplicationLogin;
     }
 
     /** MySQL compares only the source's own transactions. With other errant ones it replicates, and stays different. */

@@ -43,9 +43,6 @@ abstract class ProtectionContract {
     /** The documented time until a master commits alone, and from a replica's return to the next write. */
     private static final Duration FIVE_SECONDS = Duration.ofSeconds(5);
 
-    /** Somewhat more than the time between two checks of the replication login. */
-    private static final Duration LOGIN_TEST_INTERVAL = Duration.ofSeconds(35);
-
     @RegisterExtension
     static final SharedGroup NODE =
             new SharedGroup(() -> HeliographGroup.builder().nodes("dc1").topology(RelayedServers.topology()));
@@ -295,22 +292,19 @@ abstract class ProtectionContract {
     }
 
     @Test
-    void when_the_replication_password_is_changed_on_the_servers_only_then_readiness_says_so() throws Exception {
+    void when_the_replication_user_has_no_account_for_the_servers_then_readiness_says_so() throws Exception {
         start();
+        String rename = "rename user " + RelayedServers.REPLICATION_USER + "@'%s' to "
+                + RelayedServers.REPLICATION_USER + "@'%s'";
+        eventually("no condition", () -> assertThat(conditions()).isEmpty());
 
-        String alter = "alter user " + RelayedServers.REPLICATION_USER + "@'%' identified by ";
-        // the first test has passed by then, so that only the change of the account causes another one
-        always("no condition", LOGIN_TEST_INTERVAL, () -> assertThat(
+        servers.run(1, rename.formatted("%", "192.0.2.%"));
+
+        await("the warning").atMost(SOON.plusMinutes(1)).untilAsserted(() -> assertThat(
                         topology().at("/readiness/warnings").toString())
-                .doesNotContain("replication login"));
-
-        servers.run(1, alter + "'another'");
-
-        await("the warning").atMost(LOGIN_TEST_INTERVAL.plus(SOON)).untilAsserted(() -> assertThat(
-                        topology().at("/readiness/warnings").toString())
-                .contains("Access denied", "would commit alone"));
+                .contains(servers.address(3) + " could not replicate", "would commit alone"));
         assertThat(conditions()).containsExactly("failover-unavailable");
-        servers.run(1, alter + "'" + MariaDbReplicas.PASSWORD + "'");
+        servers.run(1, rename.formatted("192.0.2.%", "127.0.0.%"));
         eventually("no condition", () -> assertThat(conditions()).isEmpty());
     }
 

@@ -7,11 +7,13 @@ import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.Outcome;
+import io.heliograph.failover.db.SourceTls;
 import io.heliograph.failover.db.client.DatabaseLogin;
 import io.heliograph.failover.db.client.DatabaseProbe;
 import io.heliograph.failover.db.client.Logins;
 import io.heliograph.failover.db.client.MySqlInspector;
 import io.heliograph.failover.db.client.ReplicationLogin;
+import io.heliograph.failover.db.client.ReplicationTest;
 import io.heliograph.failover.db.client.ServerRequest;
 import io.heliograph.failover.runtime.AdminConnections;
 import io.heliograph.it.daemon.HeliographGroup;
@@ -48,7 +50,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -132,12 +133,6 @@ class SideEffectsIT {
             node.patch(CLUSTER, Map.of("autoFailover", true)).orThrow();
             node.post(CLUSTER + "/switchover", Map.of("candidate", servers.address(2)))
                     .orThrow();
-            await("the one login test on the new master")
-                    .atMost(SOON.plusSeconds(30))
-                    .until(() -> log(2).matches("(?s).*(Master|channel) 'heliograph'.*"));
-            await("the end of that test").atMost(SOON).until(() -> servers.query(
-                            2, "select is_free_lock('heliograph rehearsal')")
-                    .equals("1"));
             // a server notices only at its next event that a receiver has gone
             await("the end of its dump thread")
                     .atMost(SOON)
@@ -214,39 +209,6 @@ class SideEffectsIT {
         }
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void when_hours_pass_then_the_replication_login_is_tested_again_only_if_it_can_expire(Product product)
-            throws Exception {
-        start(product, 2);
-        AtomicLong clock = new AtomicLong();
-        ReplicationLogin login = new ReplicationLogin(RelayedServers.REPLICATION_USER, MariaDbReplicas.PASSWORD);
-        try (AdminConnections admin = new AdminConnections(probe, alias -> login, clock::get)) {
-            Callable<Boolean> logsTwoHoursLater = () -> {
-                String before = log(1);
-                clock.addAndGet(Duration.ofHours(2).toNanos());
-                assertThat(admin.testReplicationLogin("orders", address(1), address(2)))
-                        .isEqualTo(Outcome.ok(""));
-                return log(1).substring(before.length()).contains("'heliograph'");
-            };
-            assertThat(logsTwoHoursLater.call()).as("the first test").isTrue();
-            assertThat(logsTwoHoursLater.call()).as("without a change").isFalse();
-
-            servers.run(2, "set global default_password_lifetime = 90");
-            assertThat(logsTwoHoursLater.call()).as("with a default lifetime").isTrue();
-
-            servers.run(
-                    2,
-                    "set global default_password_lifetime = 0, global read_only = 0",
-                    "set sql_log_bin = 0",
-                    "alter user " + login.user() + " password expire interval 90 day");
-            assertThat(logsTwoHoursLater.call()).as("after a change").isTrue();
-            assertThat(logsTwoHoursLater.call())
-                    .as("with a lifetime of its own")
-                    .isTrue();
-        }
-    }
-
     /** Takes the lock of the login tests on server 1, as another node does. */
     private Connection beginOtherLoginTest() throws SQLException {
         Connection node = DriverManager.getConnection(
@@ -264,10 +226,12 @@ class SideEffectsIT {
             throws Exception {
         start(product, 2);
         ReplicationLogin login = new ReplicationLogin(RelayedServers.REPLICATION_USER, MariaDbReplicas.PASSWORD);
-        try (AdminConnections admin = new AdminConnections(probe, alias -> login)) {
+        try (AdminConnections admin = new AdminConnections(probe, alias -> login);
+                MySqlInspector master = new MySqlInspector(address(1), probe, () -> login)) {
             Connection running = beginOtherLoginTest();
-            CompletableFuture<Outcome<String>> waiting =
-                    CompletableFuture.supplyAsync(() -> admin.testReplicationLogin("orders", address(1), address(2)));
+            master.status();
+            CompletableFuture<Outcome<ReplicationTest>> waiting = CompletableFuture.supplyAsync(
+                    () -> ServerRequest.outcomeOf(() -> master.testReplicationFrom(address(2), SourceTls.UNKNOWN)));
             await().atMost(SOON)
                     .until(() -> number(
                                     running,

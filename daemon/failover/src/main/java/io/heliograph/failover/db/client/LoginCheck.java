@@ -103,7 +103,6 @@ public record LoginCheck(
             missing = Privileges.missing(session, required);
             try {
                 session.run("select user, host, repl_slave_priv from mysql.user limit 0", TIMEOUT);
-                session.run(flavor.expiringAccountsQuery() + " limit 0", TIMEOUT);
                 session.run(MySqlInspector.writersQuery(flavor, 0), TIMEOUT);
             } catch (ServerError e) {
                 recommended = flavor.accountsPrivileges();

@@ -109,6 +109,8 @@ public final class MySqlInspector implements AutoCloseable {
         admin.status(); // the other inspections depend on the flavor
         if (inspection instanceof Inspection.ReadTables) {
             return CatalogQueries.tables(admin, CatalogQueries.FULL_SCAN);
+        } else if (inspection instanceof Inspection.ReadMissingAccounts read) {
+            return replicationAccounts().missing(replication.get(), read);
         } else if (inspection instanceof Inspection.ReadPurged) {
             return purged();
         } else if (inspection instanceof Inspection.DisconnectWriters) {
@@ -228,32 +230,6 @@ public final class MySqlInspector implements AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
-    /**
-     * An opaque text that changes when the server restarts, and when an account changes, as far as this node's user can
-     * see that.
-     */
-    public synchronized String accountsVersion() throws IOException {
-        StringBuilder version = new StringBuilder(admin.last().runId());
-        for (String query : admin.flavor().accountsVersionQueries()) {
-            try {
-                version.append(admin.run(query));
-            } catch (ServerError e) {
-                version.append(e.code());
-            }
-        }
-        return version.toString();
-    }
-
-    /** Whether a password of this user has a lifetime. Also true if this node's user may not see that. */
-    public synchronized boolean mayPasswordExpire(String user) throws IOException {
-        try {
-            return !admin.run(admin.flavor().expiringAccountsQuery() + " and user = '" + quoted(user) + "' limit 1")
-                    .isEmpty();
-        } catch (ServerError e) {
-            return true;
-        }
-    }
-
     /** Whether the server has a port on which an administrator can log in while it is full. */
     public synchronized boolean hasAdminPort() throws ServerError, IOException {
         return admin.run("select @@global." + admin.flavor().adminPortOption().name() + " as setting").stream()
@@ -267,11 +243,9 @@ public final class MySqlInspector implements AutoCloseable {
         return query.isPresent() && !admin.run(query.get()).isEmpty();
     }
 
-    /** The IP addresses or host names from which its replicas are connected. */
-    public synchronized List<String> replicaHosts() throws ServerError, IOException {
-        return admin.run(DatabaseProbe.MYSQL_REPLICA_HOSTS + " limit 100").stream()
-                .map(row -> row.getOrDefault("client", ""))
-                .toList();
+    /** Valid until this inspector is closed, and for one thread. */
+    public ReplicationAccounts replicationAccounts() {
+        return new ReplicationAccounts(admin);
     }
 
     /** Whether a replica is connected as this user. */
@@ -279,30 +253,6 @@ public final class MySqlInspector implements AutoCloseable {
         return !admin.run("select id from information_schema.processlist where command like 'Binlog Dump%' and user = '"
                         + quoted(user) + "' limit 1")
                 .isEmpty();
-    }
-
-    /**
-     * Whether this user has an account with the {@code REPLICATION SLAVE} privilege for a client. Does not check its
-     * password.
-     *
-     * @param names the client's IP address and host name
-     * @throws ServerError if this node's user may not list the accounts
-     */
-    public synchronized boolean hasReplicationAccount(String user, List<String> names) throws ServerError, IOException {
-        // a host is a pattern, or a network with a netmask or a prefix length (MySQL manual, "Specifying Account
-        // Names")
-        String matches = names.stream()
-                .map(name ->
-                        ("? like host or host like '%/%' and inet_aton(substring_index(host, '/', 1)) = inet_aton(?)"
-                                        + " & if(host like '%/%.%', inet_aton(substring_index(host, '/', -1)),"
-                                        + " ~0 << (32 - substring_index(host, '/', -1)))")
-                                .replace("?", "'" + quoted(name) + "'"))
-                .collect(Collectors.joining(" or "));
-        return admin
-                .run("select repl_slave_priv as granted from mysql.user where user = '" + quoted(user) + "' and ("
-                        + matches + ")")
-                .stream()
-                .anyMatch(row -> "Y".equals(row.get("granted")));
     }
 
     /**

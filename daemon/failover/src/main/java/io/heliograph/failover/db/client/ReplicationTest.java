@@ -14,11 +14,9 @@ public record ReplicationTest(Result result, String message) {
         OK,
         /** The test could crash the server, so it has not run. */
         SKIPPED,
-        /** The source did not respond, or had no free connection. This says nothing about the login. */
-        NO_CONNECTION,
         /** The source has no such account, or the password is wrong (error 1045). */
         ACCESS_DENIED,
-        /** Any other refusal, such as a locked account, or one that requires TLS. */
+        /** Any other failure, such as no connection, a locked account, or one that requires TLS. */
         REFUSED
     }
 

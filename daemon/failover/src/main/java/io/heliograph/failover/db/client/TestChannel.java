@@ -30,10 +30,6 @@ final class TestChannel {
     /** Receiver errors after a successful login, such as requesting transactions that the source does not have yet. */
     private static final Set<String> SOURCE_BEHIND_ERRORS = Set.of("1236", "13114");
 
-    /** Receiver errors before a login; 0 while the first attempt lasts. */
-    private static final Set<String> CONNECTION_ERRORS =
-            Set.of("0", "1040", "1053", "2002", "2003", "2005", "2006", "2013");
-
     /** Enough for the failing tests of two other nodes. */
     private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(8);
 
@@ -81,9 +77,11 @@ final class TestChannel {
                 }
             }
             String error = status.getOrDefault("Last_IO_Error", "");
+            ReplicationTest.Result failure =
+                    isDenied(status) ? ReplicationTest.Result.ACCESS_DENIED : ReplicationTest.Result.REFUSED;
             return isReceiving(status)
                     ? ReplicationTest.PASSED
-                    : failed(resultOf(status), source, error.isEmpty() ? "no connection in time" : error);
+                    : failed(failure, source, error.isEmpty() ? "no connection in time" : error);
         } finally {
             drop();
             admin.run("select release_lock('" + LOCK + "') as done");
@@ -104,13 +102,6 @@ final class TestChannel {
 
     private ReplicationTest failed(ReplicationTest.Result result, HostPort source, String cause) {
         return new ReplicationTest(result, admin.address() + " cannot replicate from " + source + ": " + cause);
-    }
-
-    private static ReplicationTest.Result resultOf(Map<String, String> status) {
-        if (CONNECTION_ERRORS.contains(status.getOrDefault("Last_IO_Errno", "0"))) {
-            return ReplicationTest.Result.NO_CONNECTION;
-        }
-        return isDenied(status) ? ReplicationTest.Result.ACCESS_DENIED : ReplicationTest.Result.REFUSED;
     }
 
     /** Starts the receiver, and returns the channel's status once it is conclusive, or the time is up. */

@@ -82,17 +82,17 @@ class PrivilegesScenarioTest extends Scenario {
     }
 
     @Test
-    void when_the_replication_password_no_longer_works_then_every_node_forecasts_a_master_without_replicas() {
+    void when_the_replicas_have_no_accounts_then_every_node_forecasts_a_master_without_replicas() {
         start(Setup.semiSync(MARIADB, 3));
-        sim.servers.all().forEach(server -> server.setAcceptsReplicationLogin(false));
+        sim.servers.all().forEach(server -> server.lacksReplicationAccount = true);
 
-        sim.expect("every node shows it", 35_000, () -> sim.nodes.stream()
+        sim.expect("every node shows it", 65_000, () -> sim.nodes.stream()
                 .allMatch(node -> Objects.requireNonNull(node.status()).has(Condition.FAILOVER_UNAVAILABLE)));
 
         assertThat(ready().warningMessages())
-                .anyMatch(warning -> warning.contains("Access denied"))
+                .anyMatch(warning -> warning.contains(last.address() + " could not replicate"))
                 .anyMatch(warning -> warning.contains("would commit alone"));
-        sim.servers.all().forEach(server -> server.setAcceptsReplicationLogin(true));
+        sim.servers.all().forEach(server -> server.lacksReplicationAccount = false);
         sim.expect(
                 "all is well", RECHECK_MILLIS, () -> sim.status().conditions().isEmpty());
     }

@@ -125,18 +125,18 @@ class StatusScenarioTest extends Scenario {
     }
 
     @Test
-    void when_the_replication_password_is_changed_in_the_cooldown_then_the_status_shows_both() {
+    void when_a_replication_account_is_dropped_in_the_cooldown_then_the_status_shows_both() {
         start(Setup.semiSync(MYSQL, 3));
         db1.kill();
         expectFailover();
         expectCompletion();
 
-        sim.servers.all().forEach(server -> server.setAcceptsReplicationLogin(false));
-        sim.run(40_000);
+        db1.lacksReplicationAccount = true;
+        sim.run(65_000);
 
         assertThat(sim.status().conditions())
                 .extracting(ActiveCondition::message)
-                .anyMatch(message -> message.contains("replication login"))
+                .anyMatch(message -> message.contains("has no account"))
                 .anyMatch(message -> message.contains("cooldown"));
     }
 

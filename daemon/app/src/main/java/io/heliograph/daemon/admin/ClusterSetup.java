@@ -319,7 +319,7 @@ public record ClusterSetup(
     private WriteOutcome enableAutoFailover(RegisteredCluster cluster, ClusterSettings next, boolean isForced) {
         List<String> problems = new ArrayList<>();
         try (NamedServers.Request unused = controller.named().name(cluster.alias(), next.kind(), next.servers())) {
-            WriteOutcome outcome = preflights.planner().enableAutoFailover(cluster, next, isForced, service, problems);
+            WriteOutcome outcome = preflights.planner().setup().enableAutoFailover(cluster, next, isForced, service, problems);
             if (outcome instanceof WriteOutcome.Refused refused && !problems.isEmpty()) {
                 return new WriteOutcome.Refused(refused.message(), problems);
             }

@@ -403,7 +403,7 @@ class ReparentPlannerTest {
                         Monitoring.Kind.MYSQL,
                         databases.stream().map(FakeDatabase::address).toList())
                 .withPolicy(FailoverPolicy.asynchronous(maxDataLossMillis, noPromote));
-        return node.preflights.planner().enableAutoFailover(cluster(), next, false, node.masters, problems);
+        return node.preflights.planner().setup().enableAutoFailover(cluster(), next, false, node.masters, problems);
     }
 
     private List<String> problems(List<HostPort> noPromote, long maxDataLossMillis) {
@@ -607,7 +607,7 @@ class ReparentPlannerTest {
                 new ClusterSettings(Monitoring.Kind.MYSQL, List.of(one.address(), two.address())).withPolicy(before);
 
         WriteOutcome outcome =
-                node.preflights.planner().enableAutoFailover(cluster(), next, false, node.masters, new ArrayList<>());
+                node.preflights.planner().setup().enableAutoFailover(cluster(), next, false, node.masters, new ArrayList<>());
 
         assertThat(outcome).isInstanceOfSatisfying(WriteOutcome.Committed.class, done -> assertThat(done.warnings())
                 .filteredOn(warning ->

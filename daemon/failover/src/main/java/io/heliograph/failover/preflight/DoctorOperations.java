@@ -52,7 +52,7 @@ final class DoctorOperations {
         ReparentPlanner.Plan plan = planner.plan(exam.cluster, Request.switchover(null, Set.of(), ""), allowedUsers);
         exam.conclude(Need.SWITCHOVER, plan.blockers(), "no blocker; would promote " + plan.candidate());
         List<Blocker> problems = new ArrayList<>();
-        Optional<SetupCheck> setup = planner.checkAutoFailover(exam.cluster, connections, problems);
+        Optional<SetupCheck> setup = planner.setup().checkAutoFailover(exam.cluster, connections, problems);
         setup.map(SetupCheck::missingSettings).orElse(Map.of()).forEach((server, variables) -> {
             // the leader has not been able to set them
             if (exam.cluster.policy().isAutomatic()) {

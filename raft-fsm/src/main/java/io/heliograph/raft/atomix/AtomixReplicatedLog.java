@@ -22,8 +22,8 @@ import io.heliograph.raft.ReplicatedLog;
 import io.heliograph.raft.RequestFailedException;
 import io.heliograph.raft.atomix.log.DurableFiles;
 import io.heliograph.raft.atomix.log.DurableLog;
-import io.heliograph.raft.atomix.log.LogPosition;
 import io.heliograph.raft.atomix.log.RaftDirectory;
+import io.heliograph.raft.atomix.membership.FoundingProcedure;
 import io.heliograph.raft.atomix.membership.JoinProcedure;
 import io.heliograph.raft.atomix.membership.MemberHistory.MemberList;
 import io.heliograph.raft.atomix.membership.MemberListUpdate;
@@ -36,7 +36,6 @@ import io.heliograph.raft.atomix.snapshot.SnapshotEnvelope;
 import io.heliograph.raft.net.MemberMessaging;
 import io.heliograph.raft.net.MemberNetwork;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -44,11 +43,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -57,16 +53,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The replicated log on atomix-raft. An empty node runs the {@link JoinProcedure} first, then a {@link RaftNode}. */
-public final class AtomixReplicatedLog implements ReplicatedLog {
+public final class AtomixReplicatedLog implements ReplicatedLog, FoundingProcedure.Node {
 
     private static final Logger LOG = LoggerFactory.getLogger(AtomixReplicatedLog.class);
 
     /** Delay before a request to the leader is retried. */
     private static final Duration RETRY_DELAY = Duration.ofMillis(50);
-    /** Allowance for the network round trip to the leader. */
     /** Below the frame size limit: the error for an oversized response would imply that nothing was appended. */
     private static final int MAX_OUTCOME_BYTES = 4 * 1024 * 1024;
 
+    /** Allowance for the network round trip to the leader. */
     private static final Duration ROUND_TRIP = Duration.ofSeconds(1);
 
     /** Request types that only the leader can execute. Each is the suffix of a message subject. */
@@ -76,8 +72,6 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     private static final String BARRIER = "-barrier";
     private static final String COMMITTED = "-committed";
     private static final String TRANSFER = "-transfer";
-    /** Subject of the request by which a bootstrapped node (the founder) reserves an empty node for its new group. */
-    private static final String PROMISE = "heliograph-promise";
 
     private final RaftSettings settings;
     private final DurableFiles files;
@@ -91,12 +85,11 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
     private final List<Runnable> gapListeners = new CopyOnWriteArrayList<>();
     private final ThreadContext membershipThread = new SingleThreadContext("raft-membership");
     private final JoinProcedure joining;
+    private final FoundingProcedure founding;
     private volatile NodeIdentity identity;
     private volatile @Nullable RaftNode node;
     private volatile @Nullable GroupChecks checks;
     private volatile @Nullable StateComparison comparison;
-    /** Why the bootstrap of this node's new group has not completed. */
-    private volatile String founding = "";
 
     private volatile boolean isClosed;
 
@@ -123,6 +116,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         };
         this.barrierCommand = barrierCommand;
         this.joining = new JoinProcedure(settings, files, network, membershipThread, this.failStop, this::joined);
+        this.founding = new FoundingProcedure(settings, files, network, membershipThread, joining, this);
     }
 
     /**
@@ -210,12 +204,11 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         network.serveAnyone(
                 JoinProcedure.IDENTITY,
                 request -> CompletableFuture.completedFuture(currentIdentity().encode()));
-        network.serveAnyone(PROMISE, request -> CompletableFuture.supplyAsync(() -> promise(request), membershipThread)
-                .thenCompose(promised -> promised));
+        founding.serve();
         switch (identity.state()) {
             case MEMBER -> {
                 if (isFounder()) {
-                    membershipThread.execute(this::found);
+                    founding.start();
                 } else {
                     participate(identity);
                 }
@@ -233,130 +226,23 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
                 && !SnapshotEnvelope.exists(files);
     }
 
-    /**
-     * Starts the new group once a majority of the configured nodes has promised not to join another new group.
-     * Otherwise, a partitioned node that was bootstrapped after losing its disk would start a second group. If a group
-     * exists already, this node joins it.
-     *
-     * <p>After a crash, the node is either empty or a founder that repeats this procedure. A promise is durable before
-     * it is sent.
-     */
-    private void found() {
-        JoinProcedure.identities(network, settings.members().keySet(), settings.self())
-                .thenAcceptAsync(this::found, membershipThread);
+    @Override
+    public NodeIdentity identity() {
+        return identity;
     }
 
-    private void found(Map<String, NodeIdentity> others) {
-        if (isClosed) {
-            return;
-        }
-        List<NodeIdentity> members = others.values().stream()
-                .filter(other -> other.state() == State.MEMBER)
-                .toList();
-        boolean hasOther = members.stream()
-                .anyMatch(other -> other.hasBegun()
-                        // tie-break between two new groups: the lower number wins
-                        || other.group().number() < identity.group().number());
-        if (hasOther) {
-            LOG.warn("Bootstrap cancelled: a group exists already, and this node joins it");
-            save(NodeIdentity.NONE);
-            joining.start();
-        } else if (!members.isEmpty()) {
-            membershipThread.schedule(
-                    RETRY_DELAY, this::found); // wait until the other founder withdraws or starts its group
-        } else {
-            others.values().removeIf(other -> other.state() != State.JOINING);
-            requestPromises(others.keySet()).thenAcceptAsync(this::beginWith, membershipThread);
-        }
+    @Override
+    public void assume(NodeIdentity written) {
+        identity = written;
     }
 
-    /** Returns the nodes that promise not to join another new group. */
-    private CompletableFuture<Set<String>> requestPromises(Set<String> empty) {
-        byte[] self = settings.self().getBytes(StandardCharsets.UTF_8);
-        byte[] request = ByteBuffer.allocate(Long.BYTES + self.length)
-                .putLong(identity.group().number())
-                .put(self)
-                .array();
-        Set<String> promised = ConcurrentHashMap.newKeySet();
-        return CompletableFuture.allOf(empty.stream()
-                        .map(id -> network.send(id, PROMISE, request, ROUND_TRIP)
-                                .handle((done, failure) -> {
-                                    if (failure == null) {
-                                        promised.add(id);
-                                    }
-                                    return id;
-                                }))
-                        .toArray(CompletableFuture<?>[]::new))
-                .thenApply(done -> promised);
+    @Override
+    public boolean isClosed() {
+        return isClosed;
     }
 
-    private void beginWith(Set<String> promised) {
-        if (isClosed) {
-            return;
-        }
-        TreeSet<String> missing = new TreeSet<>(settings.members().keySet());
-        missing.removeAll(promised);
-        missing.remove(settings.self());
-        if (2 * missing.size() < settings.members().size()) {
-            joined(identity);
-            return;
-        }
-        String note = "the new group begins when a majority of the nodes responds; start " + String.join(", ", missing)
-                + ", or repair the connection";
-        if (!note.equals(founding)) {
-            LOG.info("Bootstrap incomplete: {}", note);
-            founding = note;
-        }
-        membershipThread.schedule(RETRY_DELAY, this::found);
-    }
-
-    /**
-     * Promises a founder not to join another new group, unless a different founder holds that promise and has not
-     * withdrawn. Runs on the membership thread.
-     *
-     * @param request group number, followed by the founder's id
-     */
-    private CompletableFuture<byte[]> promise(byte[] request) {
-        long number = ByteBuffer.wrap(request).getLong();
-        String founder = new String(request, Long.BYTES, request.length - Long.BYTES, StandardCharsets.UTF_8);
-        Set<String> known = identity.members().members().keySet();
-        if (identity.state() != State.JOINING || joining.status().state() != State.JOINING) {
-            return CompletableFuture.failedFuture(new IllegalStateException("this node is not empty"));
-        }
-        if (known.isEmpty() || known.contains(founder)) {
-            return CompletableFuture.completedFuture(keep(number, founder));
-        }
-        return JoinProcedure.identities(network, known, settings.self())
-                .thenApplyAsync(
-                        others -> {
-                            boolean isFree = !others.isEmpty()
-                                    && others.values().stream()
-                                            .noneMatch(other -> other.group().number()
-                                                    == identity.group().number());
-                            if (!isFree || joining.status().state() != State.JOINING) {
-                                throw new IllegalStateException("this node waits for the group of " + known);
-                            }
-                            return keep(number, founder);
-                        },
-                        membershipThread);
-    }
-
-    private byte[] keep(long number, String founder) {
-        TreeMap<String, GroupMember> first = new TreeMap<>(Map.of(founder, GroupMember.asConfigured(founder, false)));
-        NodeIdentity promise = new NodeIdentity(
-                State.JOINING, new NodeIdentity.Group(0, number), LogPosition.START, new MemberList(0, first));
-        if (!promise.equals(identity)) {
-            try {
-                promise.write(files);
-            } catch (IOException e) {
-                throw new UncheckedIOException(e);
-            }
-            identity = promise;
-        }
-        return new byte[0];
-    }
-
-    private synchronized void joined(NodeIdentity member) {
+    @Override
+    public synchronized void joined(NodeIdentity member) {
         if (isClosed) {
             return;
         }
@@ -409,7 +295,8 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         }
     }
 
-    private void save(NodeIdentity changed) {
+    @Override
+    public void save(NodeIdentity changed) {
         identity = changed;
         try {
             identity.write(files);
@@ -596,7 +483,7 @@ public final class AtomixReplicatedLog implements ReplicatedLog {
         GroupChecks started = checks;
         return switch (identity.state()) {
             case MEMBER -> started == null
-                    ? new MembershipStatus(State.JOINING, founding)
+                    ? new MembershipStatus(State.JOINING, founding.note())
                     : new MembershipStatus(State.MEMBER, started.problem());
             case JOINING -> joining.status();
             case REMOVED -> new MembershipStatus(

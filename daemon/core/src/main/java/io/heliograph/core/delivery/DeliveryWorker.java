@@ -1,9 +1,6 @@
 package io.heliograph.core.delivery;
 
-import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.ActiveCondition;
-import io.heliograph.core.condition.Condition;
-import io.heliograph.core.condition.Impact;
 import io.heliograph.core.layout.KeyLayout;
 import io.heliograph.fsm.DesiredState;
 import io.heliograph.fsm.RegisteredCluster;
@@ -61,12 +58,6 @@ final class DeliveryWorker {
 
     private static final Duration POISON_PAUSE = Duration.ofSeconds(5);
 
-    /** After a list has timed out again, no such list is retried for this long, because masters would wait for it. */
-    private static final Duration LIST_TIMEOUT_PAUSE = Duration.ofSeconds(30);
-
-    /** A failed write of lists that took at least this long has timed out. A quicker one keeps no master waiting. */
-    private static final Duration SLOW_LIST_WRITE = Duration.ofMillis(500);
-
     private static final Logger LOG = LoggerFactory.getLogger(DeliveryWorker.class);
     /** A store that has accepted no write set for this long is not working through its backlog. */
     private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(5);
@@ -84,7 +75,7 @@ final class DeliveryWorker {
      *
      * @param inherited see {@link DesiredState#inherited(String)}; null for none
      */
-    private record Write(HeadState head, WriteSet set, @Nullable Revision inherited) {}
+    record Write(HeadState head, WriteSet set, @Nullable Revision inherited) {}
 
     private final StoreWithLayout store;
     private final Supplier<Owner> owner;
@@ -98,6 +89,7 @@ final class DeliveryWorker {
     private final StoreHealth health;
     private final DriftCheck drift;
     private final Heartbeat heartbeat;
+    private final ReplicaListWriter lists;
     private final InstantSource clock;
 
     /**
@@ -110,9 +102,6 @@ final class DeliveryWorker {
 
     /** When {@link #retryRefused} is due, by {@link #clock}. */
     private long retryDueMillis;
-
-    /** The end of the {@link #LIST_TIMEOUT_PAUSE}, by {@link #clock}. */
-    private long listRetryDueMillis = Long.MIN_VALUE;
 
     /** Whether this node has no quorum, and a standby writer keeps the store current. */
     private volatile boolean isStandbyActive;
@@ -143,6 +132,7 @@ final class DeliveryWorker {
         this.drift = new DriftCheck(store, drift, heads, metrics, clock, random);
         this.heartbeat = new Heartbeat(store.adapter(), clock);
         this.clock = clock;
+        this.lists = new ReplicaListWriter(this, backlog, health, metrics, clock);
     }
 
     StoreWithLayout store() {
@@ -307,83 +297,13 @@ final class DeliveryWorker {
             return Duration.ZERO;
         }
         if (batch.stream().allMatch(write -> write.head.isReplicaList)) {
-            writeReplicaLists(batch);
+            lists.write(batch);
             return Duration.ZERO;
         }
         long started = System.nanoTime();
         List<StoreResult> results = write(batch);
         metrics.took(store.name(), Duration.ofNanos(System.nanoTime() - started));
         return settle(batch, results);
-    }
-
-    /** A failure affects only the list. The masters and the drift check decide whether the store is down. */
-    private void writeReplicaLists(List<Write> batch) {
-        if (health.isDown()) {
-            batch.forEach(write -> park(write, PARKED_PAUSE));
-            return;
-        }
-        Write first = batch.get(0);
-        long startMillis = clock.millis();
-        if (first.head.timesPoison > 0 && startMillis < listRetryDueMillis) {
-            backlog.park(first.head, Duration.ofMillis(listRetryDueMillis - startMillis));
-            return;
-        }
-        Iterator<StoreResult> results = write(batch).iterator();
-        batch.forEach(write -> settleReplicaList(write, results.next()));
-        if (first.head.timesPoison > 1 && clock.millis() - startMillis >= SLOW_LIST_WRITE.toMillis()) {
-            listRetryDueMillis = clock.millis() + LIST_TIMEOUT_PAUSE.toMillis();
-        }
-    }
-
-    private void settleReplicaList(Write write, StoreResult result) {
-        HeadState head = write.head;
-        boolean wasRefused = head.isRefused();
-        metrics.attempted(store.name(), result.type());
-        health.settled(head);
-        // after a timeout, a list is written alone, so that it cannot block the others
-        head.timesPoison = result.isOutage() ? head.timesPoison + 1 : 0;
-        head.listProblem = null;
-        if (result instanceof Delivered || result instanceof AlreadyCurrent) {
-            settleAccepted(write, result, wasRefused);
-        } else if (result instanceof Rejected rejected) {
-            if (!wasRefused && !write.set.isDeletion()) {
-                LOG.warn(
-                        "Store {} rejects the replica list {}: {}; retrying",
-                        store.name(),
-                        head.name,
-                        rejected.reason());
-            }
-            // turning the option off must end the warning in a store that has never allowed the list
-            head.listProblem = write.set.isDeletion() && head.delivered == null ? null : rejected.reason();
-            park(write, PARKED_PAUSE);
-        } else if (result instanceof Fenced) {
-            head.settle();
-            park(write, PARKED_PAUSE);
-        } else {
-            if (head.timesPoison > 1) {
-                head.listProblem = "the store does not respond to its writes";
-            } else if (result instanceof Conflict conflict) {
-                head.listProblem = conflict.detail();
-            }
-            park(write, pause(RETRY_INTERVAL, Math.max(1, head.timesPoison)));
-        }
-    }
-
-    /** Describes the first replica list that is refused or has drifted; empty for none, or if the store is down. */
-    Optional<ActiveCondition> replicaListWarning() {
-        return heads.values().stream()
-                .filter(head ->
-                        head.isReplicaList && (head.listProblem != null || head.drift != null) && !health.isDown())
-                .min(Comparator.comparing(head -> head.name))
-                .map(head -> ActiveCondition.of(
-                                Condition.STORE_BEHIND,
-                                "the store '" + store.name() + "' does not have the current replica list " + head.name,
-                                Remedy.of("Check that the node has write permission for the keys below "
-                                        + head.name.substring(0, head.name.lastIndexOf('/') + 1)
-                                        + " in that store, and that no other client locks or writes them."))
-                        .withFact(Objects.requireNonNullElse(
-                                head.listProblem, Objects.requireNonNullElse(head.drift, "")))
-                        .withImpact(Impact.OLD_REPLICA_LIST));
     }
 
     /**
@@ -540,7 +460,7 @@ final class DeliveryWorker {
     }
 
     /** Returns one result per write set, even if the adapter fails with an exception. */
-    private List<StoreResult> write(List<Write> batch) {
+    List<StoreResult> write(List<Write> batch) {
         List<WriteSet> sets = batch.stream().map(Write::set).toList();
         try {
             // Read after the batch was chosen, so that no write set has a later epoch than the owner
@@ -668,7 +588,7 @@ final class DeliveryWorker {
         return true;
     }
 
-    private void settleAccepted(Write write, StoreResult result, boolean wasRefused) {
+    void settleAccepted(Write write, StoreResult result, boolean wasRefused) {
         HeadState head = write.head;
         if (wasRefused) {
             backlog.unpark(Integer.MAX_VALUE, HeadState::isRefused);
@@ -702,13 +622,13 @@ final class DeliveryWorker {
     }
 
     /** Exponential backoff, capped at {@link #PARKED_PAUSE}. */
-    private static Duration pause(Duration first, int times) {
+    static Duration pause(Duration first, int times) {
         Duration pause = first.multipliedBy(1L << Math.min(times - 1, 16));
         return pause.compareTo(PARKED_PAUSE) < 0 ? pause : PARKED_PAUSE;
     }
 
     /** Retries the head after the pause, or at once if it has a newer write set. */
-    private void park(Write write, Duration pause) {
+    void park(Write write, Duration pause) {
         backlog.park(write.head, pause);
         if (retryDueMillis <= clock.millis()) {
             retryDueMillis = clock.millis() + RETRY_INTERVAL.toMillis();
@@ -749,6 +669,10 @@ final class DeliveryWorker {
     /** The revision that fences a write of this head; none if it is not fenced. */
     Revision fencedBy(String name) {
         return Optional.ofNullable(heads.get(name)).map(head -> head.fencedBy).orElse(Revision.NONE);
+    }
+
+    Optional<ActiveCondition> replicaListWarning() {
+        return lists.warning(heads.values());
     }
 
     boolean isDown() {

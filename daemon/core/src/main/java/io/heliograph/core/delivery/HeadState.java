@@ -63,11 +63,11 @@ final class HeadState {
     /** Whether it timed out in a batch with others, any of which may be the cause; if so, it is tried alone next. */
     boolean isSuspect;
 
-    /**
-     * How many times in a row the {@link PoisonWriteDetector} found this head to be poison. For a replica list,
-     * how many of its writes in a row got no response.
-     */
+    /** How many times in a row the {@link PoisonWriteDetector} found this head to be poison. */
     int timesPoison;
+
+    /** For a replica list, how many of its writes in a row got no response. */
+    int listTimeouts;
 
     HeadState(String name) {
         this.name = name;
@@ -91,7 +91,12 @@ final class HeadState {
      * retry.
      */
     boolean isRefused() {
-        return timesPoison == 0
+        return !isWrittenAlone()
                 && (rejection != null || fencedBy != null || unpublishable != null || listProblem != null);
+    }
+
+    /** Whether its writes time out, so that it must not share a batch. */
+    boolean isWrittenAlone() {
+        return timesPoison > 0 || listTimeouts > 0;
     }
 }

@@ -32,7 +32,7 @@ final class PoisonWriteDetector {
      */
     List<HeadState> choose(List<HeadState> due) {
         List<HeadState> healthy =
-                due.stream().filter(head -> head.timesPoison == 0).toList();
+                due.stream().filter(head -> !head.isWrittenAlone()).toList();
         if (healthy.isEmpty()) {
             return due.stream().limit(1).toList();
         }
@@ -62,6 +62,7 @@ final class PoisonWriteDetector {
         head.responsesAtTimeout = -1;
         head.isSuspect = false;
         head.timesPoison = 0;
+        head.listTimeouts = 0;
     }
 
     /** Adapts the size of the next batch: doubles it after a batch without timeouts, else halves it. */
@@ -97,8 +98,11 @@ final class PoisonWriteDetector {
                     head -> head.isSuspect = false); // the store responded to no head in between, so this was an outage
         }
         List<HeadState> poison =
-                heads.stream().filter(head -> head.timesPoison > 0).toList();
-        poison.forEach(head -> head.timesPoison = 0);
+                heads.stream().filter(HeadState::isWrittenAlone).toList();
+        poison.forEach(head -> {
+            head.timesPoison = 0;
+            head.listTimeouts = 0;
+        });
         return poison.stream().map(head -> head.name).toList();
     }
 }

@@ -1,14 +1,14 @@
-# The documentation site; deploy/build-docs.sh builds it. There is no "nav" here, because the hooks derive the
-# navigation from docs/README.md.
+# The documentation site; deploy/packaging/build-docs.sh builds it. There is no "nav" here, because the hooks
+# derive the navigation from docs/README.md.
 site_name: Heliograph
 site_description: Publishes the master of each database cluster to the stores of every data centre
 site_dir: target/site
 use_directory_urls: false
-hooks: [deploy/site/hooks.py]
+hooks: [deploy/packaging/site/hooks.py]
 
 theme:
   name: material
-  custom_dir: deploy/site/theme
+  custom_dir: deploy/packaging/site/theme
   font: false # the theme would load its fonts from another host
   logo: icon.svg
   favicon: icon.svg

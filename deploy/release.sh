@@ -93,7 +93,7 @@ build() {
   git -c "safe.directory=$root" -C "$root" archive HEAD | tar -x -C "$1"
   local old
   old="$(sed -n 's:^  <version>\(.*\)</version>.*:\1:p' "$1/pom.xml" | head -n 1)"
-  sed -i "s:<version>$old</version>:<version>$version</version>:" "$1"/pom.xml "$1"/{,daemon/}*/pom.xml
+  find "$1" -name pom.xml -exec sed -i "s:<version>$old</version>:<version>$version</version>:" {} +
   (cd "$1" && "$mvn" -B -ntp -q -P '!lint,man' -Dmaven.test.skip=true ${package_only:+-Dtarball.skip} \
     -pl daemon -am package)
 }
@@ -118,19 +118,19 @@ build_package() {
   cp -a "$work/files" "$files"
   mkdir -p "$files/DEBIAN" "$files/lib/systemd/system" "$files/etc/default" "$examples"
   cp "$deploy/systemd/heliograph.service" "$files/lib/systemd/system"
-  cp "$deploy/debian/default" "$files/etc/default/heliograph"
+  cp "$deploy/packaging/debian/default" "$files/etc/default/heliograph"
   cp -r "$deploy/quickstart.sh" "$deploy/demo" "$deploy/prometheus" "$deploy/grafana" "$examples"
   cat "$files/usr/share/doc/heliograph/NOTICE" "$files/usr/share/doc/heliograph/LICENSE" \
     >"$files/usr/share/doc/heliograph/copyright"
-  install -m 0755 "$deploy/debian/postinst" "$deploy/debian/prerm" "$deploy/debian/postrm" "$files/DEBIAN"
-  install -m 0644 "$deploy/debian/triggers" "$files/DEBIAN"
+  install -m 0755 "$deploy"/packaging/debian/{postinst,prerm,postrm} "$files/DEBIAN"
+  install -m 0644 "$deploy/packaging/debian/triggers" "$files/DEBIAN"
   echo /etc/default/heliograph >"$files/DEBIAN/conffiles"
   write_control "$version" "$files"
   find "$files" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
   dpkg-deb --root-owner-group -Zzstd -z6 --build "$files" "$release/$package" >/dev/null
 }
 
-build_rpm() { "$work/one/deploy/rpm/build.sh" "$work/package" "$version" "$release/$rpm"; }
+build_rpm() { "$work/one/deploy/packaging/rpm/build.sh" "$work/package" "$version" "$release/$rpm"; }
 
 # $1: version, $2: the files of the package
 write_control() {
@@ -277,7 +277,7 @@ build_image
 [ -z "$key" ] || build_repository
 if [ -z "$offline" ]; then
   status=0
-  "$root/deploy/vulnerabilities.sh" "$release/heliograph-$version-bom.json" | tee "$work/scan" || status=$?
+  "$root/deploy/packaging/vulnerabilities.sh" "$release/heliograph-$version-bom.json" | tee "$work/scan" || status=$?
   [ "$status" -ne 1 ] || fail "a library has a known vulnerability: see above"
   [ "$status" -eq 0 ] || fail "the libraries were not checked: see above, or use --offline for a test"
   mv "$work/scan" "$release/vulnerability-scan.txt" # the upload requires it
@@ -287,4 +287,4 @@ fi
 (cd "$release" && stat -c '%s %n' -- * | awk '{ printf "%8.1f MB  %s\n", $1 / 1000000, $2 }')
 
 rm -rf "$work"
-[ -z "$test" ] || "$root/deploy/test-release.sh" "$release" ${previous:+"$previous"}
+[ -z "$test" ] || "$root/integration-tests/deploy/test-release.sh" "$release" ${previous:+"$previous"}

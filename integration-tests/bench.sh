@@ -27,9 +27,9 @@
 # Needs a JDK 17 or newer, a Consul on the PATH or in CONSUL (see install-servers.sh), and Maven unless --no-build is
 # given. The part "hook" also needs MariaDB and curl.
 set -uo pipefail
+. "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
-root="$(dirname "$here")"
+fail_status=2
 distribution="$root/daemon/target/heliograph"
 classpath_file="$here/target/test-classpath.txt"
 clusters=1000,10000
@@ -39,11 +39,6 @@ former=
 build=yes
 logs="$here/target/bench/$(date +%Y%m%d-%H%M%S)"
 properties=()
-
-fail() {
-  printf 'bench: %s\n' "$*" >&2
-  exit 2
-}
 
 while [ $# -gt 0 ]; do
   case "$1" in
@@ -62,10 +57,7 @@ while [ $# -gt 0 ]; do
       properties+=(-Dbench.one-core=true)
       ;;
     --no-build) build=no ;;
-    -h | --help)
-      sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
-      exit 0
-      ;;
+    -h | --help) show_help ;;
     *) fail "unknown argument $1; see --help" ;;
   esac
   shift

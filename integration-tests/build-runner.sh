@@ -1,5 +1,5 @@
 # Builds the distribution and the test classes if they are missing or old, unless build is "no". The scripts in this
-# directory source it after they have set here, root, distribution, classpath_file, build and the function fail.
+# directory source it after common.sh, and after they have set distribution, classpath_file and build.
 # shellcheck shell=bash disable=SC2154
 
 is_stale() {

@@ -9,12 +9,8 @@
 #
 #   DAYS       (environment) validity of the node certificates, 365 by default
 set -euo pipefail
+. "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 umask 077
-
-fail() {
-  printf 'certificates: %s\n' "$*" >&2
-  exit 1
-}
 
 if [ $# -lt 2 ]; then
   sed -n '2,11s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2

@@ -26,9 +26,9 @@
 # node was away. longest-unavailable is the longest time without an acknowledged write while a
 # majority was up and connected. Needs a JDK 17 or newer, and Maven unless --no-build is given.
 set -uo pipefail
+. "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
-root="$(dirname "$here")"
+fail_status=2
 distribution="$root/daemon/target/heliograph"
 classpath_file="$here/target/test-classpath.txt"
 seed=
@@ -41,11 +41,6 @@ loopback=no
 keep=false
 build=yes
 prefix=
-
-fail() {
-  printf 'faults: %s\n' "$*" >&2
-  exit 2
-}
 
 value_of() { [ "$2" -ge 2 ] || fail "$1 needs a value; see --help"; }
 
@@ -60,10 +55,7 @@ while [ $# -gt 0 ]; do
     --loopback) loopback=yes ;;
     --keep) keep=true ;;
     --no-build) build=no ;;
-    -h | --help)
-      sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
-      exit 0
-      ;;
+    -h | --help) show_help ;;
     *) fail "unknown argument $1; see --help" ;;
   esac
   shift

@@ -1,4 +1,4 @@
-# Functions for the scripts that run an earlier commit. They need here, root and the function fail.
+# Functions for the scripts that run an earlier commit. They need common.sh.
 # shellcheck shell=bash disable=SC2154
 
 require_commit() {

@@ -15,13 +15,9 @@
 # Each account starts with this machine's Maven settings, but with an empty cache. Stops at the first failure, and
 # keeps the logs of run-tests.sh in target/fresh-machine.
 set -euo pipefail
+. "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
 oldest_maven=3.6.3
-
-fail() {
-  printf 'fresh machine: %s\n' "$*" >&2
-  exit 1
-}
 
 # Runs the shell commands $2 as the account $1, in its copy of the source.
 as() { in_bare_root runuser --login "$1" --command "set -eu; cd heliograph; $2" </dev/null; }
@@ -66,15 +62,12 @@ step_user-package() {
 
 [ $# -gt 0 ] || set -- user-quickstart user-tarball quickstart tests user-package
 for step in "$@"; do
-  if [ "$step" = -h ] || [ "$step" = --help ]; then
-    sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
-    exit 0
-  fi
+  [[ ! "$step" =~ ^(-h|--help)$ ]] || show_help
   declare -F "step_$step" >/dev/null || fail "unknown step '$step'; see --help"
 done
 [ "$(id -u)" -eq 0 ] || fail "needs root"
 
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+cd "$root"
 CI=true integration-tests/install-servers.sh build mmdebstrap
 work="$(mktemp -d)"
 trap 'rm -rf --one-file-system "$work"' EXIT

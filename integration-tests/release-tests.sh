@@ -15,11 +15,11 @@ CI=true "$here/install-servers.sh" build packaging consul mariadb haproxy namesp
 [ $# -gt 0 ] || "$here/rehearse-release.sh"
 
 echo "uploading to a registry on loopback"
-"$here/../deploy/test-upload.sh" "$release"
+"$here/deploy/test-upload.sh" "$release"
 
 if docker info >/dev/null 2>&1; then
   "$here/server-images.sh" consul haproxy mariadb
   export CONSUL_IMAGE=heliograph-test-consul HAPROXY_IMAGE=heliograph-test-haproxy MARIADB_IMAGE=heliograph-test-mariadb
 fi
-"$here/../deploy/test-release.sh" "$release"
+"$here/deploy/test-release.sh" "$release"
 [ $# -gt 0 ] || "$here/fresh-machine-tests.sh"

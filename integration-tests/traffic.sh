@@ -98,9 +98,9 @@
 # Needs root, ip, nft, flock, consul, haproxy and the database server, a JDK 17 or newer, and Maven unless --no-build is given. Several
 # runs can share a machine.
 set -uo pipefail
+. "$(dirname "${BASH_SOURCE[0]}")/common.sh"
 
-here="$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)"
-root="$(dirname "$here")"
+fail_status=2
 distribution="$root/daemon/target/heliograph"
 classpath_file="$here/target/test-classpath.txt"
 seed=
@@ -125,11 +125,6 @@ fence=yes
 practice=detected
 build=yes
 options=()
-
-fail() {
-  printf 'traffic: %s\n' "$*" >&2
-  exit 2
-}
 
 while [ $# -gt 0 ]; do
   case "$1" in
@@ -170,10 +165,7 @@ while [ $# -gt 0 ]; do
     --async) async=yes ;;
     --common) practice=common ;;
     --no-build) build=no ;;
-    -h | --help)
-      sed -n '2,/^set /s/^# \{0,1\}//p' "${BASH_SOURCE[0]}"
-      exit 0
-      ;;
+    -h | --help) show_help ;;
     *) fail "unknown argument $1; see --help" ;;
   esac
   shift

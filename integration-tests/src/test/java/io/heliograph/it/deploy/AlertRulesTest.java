@@ -16,25 +16,20 @@ import org.junit.jupiter.api.Test;
 @Tag("ci")
 class AlertRulesTest {
 
-    private static final Path PROMETHEUS = Path.of("../deploy/prometheus");
+    private static final Path RULES = Path.of("../deploy/prometheus/heliograph.rules.yml");
+    private static final Path TESTS = Path.of("deploy/heliograph.test.yml");
     private static final Pattern ALERT = Pattern.compile("- alert: (\\w+)");
 
     @Test
     void when_prometheus_evaluates_the_rules_then_each_alert_fires_only_with_its_cause() {
-        Commands.run(List.of(
-                ScriptTools.promtool().toString(),
-                "test",
-                "rules",
-                PROMETHEUS.resolve("heliograph.test.yml").toString()));
+        Commands.run(List.of(ScriptTools.promtool().toString(), "test", "rules", TESTS.toString()));
     }
 
     @Test
     void when_a_rule_exists_then_its_alert_is_tested() throws IOException {
-        String tests = Files.readString(PROMETHEUS.resolve("heliograph.test.yml"));
+        String tests = Files.readString(TESTS);
 
-        assertThat(ALERT.matcher(Files.readString(PROMETHEUS.resolve("heliograph.rules.yml")))
-                        .results()
-                        .map(match -> match.group(1)))
+        assertThat(ALERT.matcher(Files.readString(RULES)).results().map(match -> match.group(1)))
                 .isNotEmpty()
                 .allSatisfy(alert -> assertThat(tests).contains(alert));
     }

@@ -30,13 +30,12 @@ class NightlyScriptTest {
         Files.copy(
                 Documentation.file(".ci/nightly"),
                 Files.createDirectory(root.resolve(".ci")).resolve("nightly"));
-        Files.createDirectories(root.resolve("integration-tests"));
+        Files.createDirectories(root.resolve("integration-tests/deploy"));
         for (String name : List.of(
                 "install-servers.sh", "run-tests.sh", "faults.sh", "traffic.sh", "bench.sh", "with-docker.sh")) {
             fake(name, "exit 0");
         }
-        Files.createDirectory(root.resolve("deploy"));
-        fake("../deploy/test-rebuild-hooks.sh", "exit 0");
+        fake("deploy/test-rebuild-hooks.sh", "exit 0");
     }
 
     private void fake(String name, String commands) throws IOException {

@@ -349,7 +349,8 @@ class ConfigurationProblemsTest {
     @Test
     void when_a_hook_or_the_command_line_has_a_variable_then_it_is_no_problem() throws Exception {
         Map<String, String> variables = new TreeMap<>();
-        for (String place : List.of("deploy/hooks", "deploy/compose", "deploy/debian", "docs/reference/cli.md")) {
+        for (String place :
+                List.of("deploy/hooks", "deploy/compose", "deploy/packaging/debian", "docs/reference/cli.md")) {
             try (Stream<Path> files = Files.walk(Path.of("../..", place))) {
                 for (Path file : files.filter(Files::isRegularFile).toList()) {
                     Pattern.compile("HELIOGRAPH_[A-Z_]+")

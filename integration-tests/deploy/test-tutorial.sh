@@ -2,7 +2,7 @@
 # Follows master-discovery.md and then automatic-failover.md of docs/tutorial, and checks the results. It runs the code
 # blocks of their numbered steps as they are, on six copies of this machine with systemd, sshd and sudo.
 #
-#   deploy/test-tutorial.sh PACKAGE [MYSQL]
+#   integration-tests/deploy/test-tutorial.sh PACKAGE [MYSQL]
 #
 #   PACKAGE  the Debian package, which the reader builds before the first step
 #   MYSQL    a directory with bin/mysqld, such as integration-tests/.servers/mysql-8.4; without it, this machine's MariaDB
@@ -10,22 +10,15 @@
 # Needs root, Debian's systemd and mariadb-server, ip, nft and overlayfs. Downloads Consul if it is missing. The copies
 # reach only each other.
 set -euo pipefail
+. "$(dirname "${BASH_SOURCE[0]}")/../common.sh"
 
-root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 package="$(readlink -f "$1")"
 mysql="${2:+$(readlink -f "$2")}"
 machines=(node1 node2 node3 db1 db2 db3)
 prefix="tutorial-$$"
 work="$(mktemp -d)"
-# shellcheck source=integration-tests/namespaces.sh
 . "$root/integration-tests/namespaces.sh"
-# shellcheck source=deploy/machines.sh
-. "$root/deploy/machines.sh"
-
-fail() {
-  printf 'tutorial test: %s\n' "$*" >&2
-  exit 1
-}
+. "$root/integration-tests/deploy/machines.sh"
 
 finish() {
   local status=$?

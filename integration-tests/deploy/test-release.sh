@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Tests a release on this machine: installs the previous package, starts a node, upgrades, and purges. Runs the image, too.
 #
-#   deploy/test-release.sh DIRECTORY [PREVIOUS]
+#   integration-tests/deploy/test-release.sh DIRECTORY [PREVIOUS]
 #
 #   DIRECTORY  the files that release.sh created
 #   PREVIOUS   the .deb file of the previous version; without it, the new files with a lower version
@@ -9,6 +9,7 @@
 # Needs root on Debian or Ubuntu, and a machine without Heliograph. Without a Docker engine, the image and the Compose file are
 # not tested. CONSUL_IMAGE, HAPROXY_IMAGE and MARIADB_IMAGE replace the official images.
 set -euo pipefail
+. "$(dirname "${BASH_SOURCE[0]}")/../common.sh"
 
 release="$(cd "$1" && pwd)"
 previous="${2:+$(readlink -f "$2")}"
@@ -19,10 +20,6 @@ server=
 container=
 
 say() { printf '%s\n' "$*"; }
-fail() {
-  printf 'release test: %s\n' "$*" >&2
-  exit 1
-}
 
 package="$(ls "$release"/heliograph_*.deb)"
 version="$(dpkg-deb --field "$package" Version)"
@@ -144,16 +141,16 @@ apt-get -y -q purge heliograph >>"$work/apt.log" 2>&1
 [ -d /var/lib/heliograph/log ] || [ -n "$(ls -A /var/lib/heliograph)" ] || fail "the data was deleted"
 
 say "running the service with systemd"
-"$(dirname "${BASH_SOURCE[0]}")/test-systemd.sh" "$package"
+"$here/deploy/test-systemd.sh" "$package"
 
 say "installing, upgrading and removing the RPM"
-"$(dirname "${BASH_SOURCE[0]}")/test-rpm.sh" "$release"
+"$here/deploy/test-rpm.sh" "$release"
 
 say "installing the tarball as install.md says"
-"$(dirname "${BASH_SOURCE[0]}")/test-systemd.sh" "$release/heliograph-$version.tar.gz"
+"$here/deploy/test-systemd.sh" "$release/heliograph-$version.tar.gz"
 
 say "following the tutorial"
-"$(dirname "${BASH_SOURCE[0]}")/test-tutorial.sh" "$package" | tail -n 1
+"$here/deploy/test-tutorial.sh" "$package" | tail -n 1
 
 if ! docker info >/dev/null 2>&1; then
   say "image: skipped: needs docker"
@@ -180,4 +177,4 @@ docker stop "$container" >/dev/null
 docker logs "$container" >"$work/image.log" 2>&1
 
 say "running the Compose file"
-HELIOGRAPH_IMAGE="$image" "$(dirname "${BASH_SOURCE[0]}")/test-compose.sh"
+HELIOGRAPH_IMAGE="$image" "$here/deploy/test-compose.sh"

@@ -2,27 +2,20 @@
 # Follows docs/how-to/rebuild.md on three copies of this machine, with systemd, sshd and sudo. Rebuilds a replica
 # with both hooks under the shipped unit, and attacks the database hosts with the node's key.
 #
-#   deploy/test-rebuild-hooks.sh DISTRIBUTION
+#   integration-tests/deploy/test-rebuild-hooks.sh DISTRIBUTION
 #
 #   DISTRIBUTION  the result of a build, daemon/target/heliograph
 #
 # Needs root, Debian's systemd, mariadb-server and mariadb-backup, ip, nft and overlayfs. The copies reach only each
 # other.
 set -euo pipefail
+. "$(dirname "${BASH_SOURCE[0]}")/../common.sh"
 
-fail() {
-  printf 'rebuild hooks test: %s\n' "$*" >&2
-  exit 1
-}
-
-[ -x "${1:-}/bin/heliograph" ] || fail "usage: deploy/test-rebuild-hooks.sh DISTRIBUTION"
-root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
+[ -x "${1:-}/bin/heliograph" ] || fail "usage: integration-tests/deploy/test-rebuild-hooks.sh DISTRIBUTION"
 distribution="$1" machines=(node1 db1 db2) prefix="hooks-$$" data=/var/lib/mysql
 work="$(mktemp -d)"
-# shellcheck source=integration-tests/namespaces.sh
 . "$root/integration-tests/namespaces.sh"
-# shellcheck source=deploy/machines.sh
-. "$root/deploy/machines.sh"
+. "$root/integration-tests/deploy/machines.sh"
 
 finish() {
   local status=$? machine
@@ -74,7 +67,7 @@ install_node() {
   cp -r "$distribution" "$work/node1/usr/lib/heliograph"
   cp "$root/deploy/systemd/heliograph.service" "$work/node1/usr/lib/systemd/system"
   on node1 sh -ec 'chmod -R a+rX /usr/lib/heliograph; ln -s /usr/lib/heliograph/bin/* /usr/bin'
-  on node1 sh -c "$(cat "$root/deploy/debian/postinst")" postinst configure
+  on node1 sh -c "$(cat "$root/deploy/packaging/debian/postinst")" postinst configure
   as_operator 'heliograph init --group test --configure-cli dc1=node1
     tar -C test/dc1 -c . | sudo -u heliograph tar -C /etc/heliograph -x
     sudo -u heliograph heliograph bootstrap' >/dev/null

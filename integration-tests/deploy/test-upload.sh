@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # Tests which inputs the scripts of the release workflow refuse, and uploads a release to a registry on loopback.
 #
-#   deploy/test-upload.sh DIRECTORY
+#   integration-tests/deploy/test-upload.sh DIRECTORY
 #
 # DIRECTORY has the files that .ci/release created. GitHub is not contacted: a script takes the place of gh, and records
 # its arguments. Needs gh, skopeo and docker-registry.
 set -euo pipefail
+. "$(dirname "${BASH_SOURCE[0]}")/../common.sh"
 
-root="$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)"
 version="$(dpkg-deb --field "$1"/heliograph_*.deb Version)"
 address="127.0.0.1:$((20000 + RANDOM % 5000))"
 work="$(mktemp -d)"
@@ -15,11 +15,6 @@ release="$work/release"
 registry=
 trap '[ -z "$registry" ] || kill "$registry" || true; rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM
-
-fail() {
-  printf 'upload test: %s\n' "$*" >&2
-  exit 1
-}
 
 # $1: a part of the error; the other arguments are the command.
 refuses() {

@@ -14,7 +14,7 @@ from urllib.parse import unquote, urljoin, urlsplit
 
 from mkdocs.structure.files import File
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 DOCS = ROOT / "docs"
 INDEX = DOCS / "README.md"
 RUNBOOKS = DOCS / "runbooks/README.md"

@@ -1,5 +1,5 @@
 # Each alert fires when it should, and no alert fires while all is well: promtool test rules heliograph.test.yml
-rule_files: [heliograph.rules.yml]
+rule_files: [../../deploy/prometheus/heliograph.rules.yml]
 evaluation_interval: 15s
 tests:
   - name: a healthy group

@@ -1,22 +1,17 @@
 #!/usr/bin/env bash
 # Tests the service of a package with systemd, in a copy of this machine: start, reload, crash, upgrade and purge.
 #
-#   deploy/test-systemd.sh PACKAGE|TARBALL
+#   integration-tests/deploy/test-systemd.sh PACKAGE|TARBALL
 #
 # A tarball is installed with the commands of docs/how-to/install.md, and is neither upgraded nor purged.
 # The copy has no network. Needs root, Debian's systemd and overlayfs.
 set -euo pipefail
+. "$(dirname "${BASH_SOURCE[0]}")/../common.sh"
 
 file="$(readlink -f "$1")"
-page="$(dirname "${BASH_SOURCE[0]}")/../docs/how-to/install.md"
+page="$root/docs/how-to/install.md"
 work="$(mktemp -d)"
-# shellcheck source=deploy/machines.sh
-. "$(dirname "${BASH_SOURCE[0]}")/machines.sh"
-
-fail() {
-  printf 'systemd test: %s\n' "$*" >&2
-  exit 1
-}
+. "$root/integration-tests/deploy/machines.sh"
 
 cleanup() {
   local status=$?

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Packs the files of the Debian package as an RPM. Needs rpmbuild.
 #
-#   deploy/rpm/build.sh FILES VERSION RPM
+#   deploy/packaging/rpm/build.sh FILES VERSION RPM
 #
 #   FILES  the unpacked Debian package
 #   RPM    the file to create

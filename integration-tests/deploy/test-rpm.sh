@@ -1,22 +1,16 @@
 #!/usr/bin/env bash
 # Tests the RPM with systemd, in a copy of this machine: installation, upgrade and removal.
 #
-#   deploy/test-rpm.sh DIRECTORY
+#   integration-tests/deploy/test-rpm.sh DIRECTORY
 #
 # DIRECTORY has the RPM and the Debian package that release.sh created. Needs root, Debian's rpm and systemd, and
 # overlayfs. Debian's rpm knows no installed packages, so the dependencies are not tested. Neither is SELinux.
 set -euo pipefail
+. "$(dirname "${BASH_SOURCE[0]}")/../common.sh"
 
-here="$(dirname "${BASH_SOURCE[0]}")"
 release="$(cd "$1" && pwd)"
 work="$(mktemp -d)"
-# shellcheck source=deploy/machines.sh
-. "$here/machines.sh"
-
-fail() {
-  printf 'RPM test: %s\n' "$*" >&2
-  exit 1
-}
+. "$root/integration-tests/deploy/machines.sh"
 
 cleanup() {
   local status=$?
@@ -60,7 +54,7 @@ diff <(list_files "$work/deb") <(list_files "$work/rpm") || fail "the files diff
 # The old version has a jar that the upgrade removes. Its configuration file differs, or rpm would never replace it.
 mv "$work"/deb/usr/lib/heliograph/lib/{heliograph-app-*,heliograph-app-old}.jar
 echo '# old' >>"$work/deb/etc/default/heliograph"
-"$here/rpm/build.sh" "$work/deb" 0.0.1~before "$work/base/root/old.rpm"
+"$root/deploy/packaging/rpm/build.sh" "$work/deb" 0.0.1~before "$work/base/root/old.rpm"
 boot node --private-network
 ! run id heliograph >/dev/null 2>&1 || run userdel heliograph # a purged package leaves its account on this machine
 

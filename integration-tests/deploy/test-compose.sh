@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # Tests the Compose file: kills the master, and expects every Consul and HAProxy to follow the failover.
 #
-#   HELIOGRAPH_IMAGE=heliograph:VERSION deploy/test-compose.sh
+#   HELIOGRAPH_IMAGE=heliograph:VERSION integration-tests/deploy/test-compose.sh
 #
 # CONSUL_IMAGE, HAPROXY_IMAGE and MARIADB_IMAGE replace the official images.
 set -euo pipefail
 
-cd "$(dirname "${BASH_SOURCE[0]}")/compose"
+cd "$(dirname "${BASH_SOURCE[0]}")/../../deploy/compose"
 project="heliograph-test-$$"
 program=(docker-compose)
 ! docker compose version >/dev/null 2>&1 || program=(docker compose)

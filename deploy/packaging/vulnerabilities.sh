@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Looks up the libraries of a distribution in the database of known vulnerabilities at osv.dev.
 #
-#   deploy/vulnerabilities.sh [BOM]
+#   deploy/packaging/vulnerabilities.sh [BOM]
 #
 # BOM is a bom.json; default: that of the last build. Needs curl. Exit codes: 0 none known, 1 some found, 3 not checked.
 # OSV_URL is the address of the database.
@@ -14,7 +14,7 @@ case "${1:-}" in
     ;;
 esac
 
-bom="${1:-$(dirname "${BASH_SOURCE[0]}")/../daemon/target/heliograph/share/doc/heliograph/bom.json}"
+bom="${1:-$(dirname "${BASH_SOURCE[0]}")/../../daemon/target/heliograph/share/doc/heliograph/bom.json}"
 url="${OSV_URL:-https://api.osv.dev}/v1/query"
 
 not_checked() {

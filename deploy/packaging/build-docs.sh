@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the documentation site into target/site, which any web server can serve.
 #
-#   deploy/build-docs.sh [--serve]
+#   deploy/packaging/build-docs.sh [--serve]
 #
 #   --serve  show the site at http://127.0.0.1:8000 instead, and rebuild it when a file in docs changes
 #
@@ -17,12 +17,12 @@ case "$*" in
     exit 0
     ;;
   *)
-    echo "usage: deploy/build-docs.sh [--serve]" >&2
+    echo "usage: deploy/packaging/build-docs.sh [--serve]" >&2
     exit 2
     ;;
 esac
 
-cd "$(dirname "${BASH_SOURCE[0]}")/.."
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 ./integration-tests/install-servers.sh mkdocs
 if ! command -v mkdocs >/dev/null; then
   echo "build-docs: cannot find mkdocs; install MkDocs 1.4 or newer, and mkdocs-material" >&2

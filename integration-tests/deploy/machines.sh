@@ -1,6 +1,6 @@
 # Boots copies of this machine with systemd, for the script that sources this file. A copy has the files of this machine, and keeps its
-# changes in memory. Needs root, Debian's systemd and overlayfs. That script sets work, an empty directory, defines fail, and calls
-# remove_machines when it ends.
+# changes in memory. Needs root, Debian's systemd and overlayfs. That script sources common.sh, sets work, an empty directory, and
+# calls remove_machines when it ends.
 # shellcheck shell=bash disable=SC2154
 
 declare -A init_pid=()

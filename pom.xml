@@ -660,12 +660,44 @@
   </build>
 
   <profiles>
+    <!-- Maven's phases run the suite quick, unless -Dtest names tests. The scripts call the plugins' goals, which this does not affect. -->
+    <profile>
+      <id>quick-unit-tests</id>
+      <activation>
+        <property>
+          <name>!test</name>
+        </property>
+      </activation>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <artifactId>maven-surefire-plugin</artifactId>
+              <executions>
+                <execution>
+                  <id>default-test</id>
+                  <configuration>
+                    <groups>quick | !(ci | ha | raft | stores | interfaces)</groups>
+                  </configuration>
+                </execution>
+              </executions>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
     <!-- The linters use javac internals, so each release supports only some JDKs; the product builds without them. -->
     <profile>
       <id>lint</id>
       <activation>
         <jdk>[17,22)</jdk>
       </activation>
+      <properties>
+        <!-- A pattern for the file names of the tests that Error Prone skips. run-tests.sh sets it from .ci/lint-exempt. -->
+        <lint.exempt>.*</lint.exempt>
+        <lint.excluded>.*/(generated-sources/.*|(src/(test|fixtures|programs)|testing/src/main)/java/.*/(${lint.exempt}))</lint.excluded>
+        <lint.error-prone>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:${lint.excluded} -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:InlineMeSuggester:OFF -Xep:StatementSwitchToExpressionSwitch:OFF</lint.error-prone>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -677,7 +709,6 @@
                 <arg>-Werror</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/(src/(test|fixtures|programs)/java|generated-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:StringSplitter:OFF -Xep:MissingSummary:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:InlineMeSuggester:OFF -Xep:StatementSwitchToExpressionSwitch:OFF</arg>
                 <arg>-J-XX:TieredStopAtLevel=1</arg>
                 <arg>-J-XX:+UseSerialGC</arg>
                 <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
@@ -704,6 +735,25 @@
                 </path>
               </annotationProcessorPaths>
             </configuration>
+            <executions>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>${lint.error-prone} -Xep:NullAway:ERROR</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <!-- Tests pass null on purpose, and their fakes do not say what may be null. -->
+                    <arg>${lint.error-prone} -Xep:NullAway:OFF</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+            </executions>
           </plugin>
           <plugin>
             <groupId>com.diffplug.spotless</groupId>

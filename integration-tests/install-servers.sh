@@ -5,7 +5,7 @@
 #
 #   NAME  consul, zookeeper, etcd, mariadb, mariadb-11.8, postgresql, mysql-8.0, mysql-8.4, mysql-9, kubernetes, kube-proxy, coredns, chromium, haproxy,
 #         pgbouncer, prometheus, promtool, mariadb-backup, mysqlbinlog, sshd, sysbench, openssl, curl, jq, cc, shellcheck, namespaces (ip and nft),
-#         actionlint, gh, skopeo, docker-registry, mmdebstrap, newest-jdk, build (a JDK, Maven and basic tools),
+#         actionlint, npm, gh, skopeo, docker-registry, mmdebstrap, newest-jdk, build (a JDK, Maven and basic tools),
 #         consul-template (or else Vault from conda-forge, whose agent embeds it),
 #         patroni, repmgr, etcd-3.5, haproxy-3.2, mkdocs (with its theme), or packaging (what a release needs); all of them by default
 #
@@ -400,7 +400,7 @@ fetch_programs() {
 
 all=(consul zookeeper etcd mariadb mariadb-11.8 postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes kube-proxy coredns chromium haproxy pgbouncer prometheus promtool
   openssl curl jq cc shellcheck mariadb-backup mysqlbinlog sshd sysbench namespaces mkdocs packaging
-  consul-template actionlint gh skopeo docker-registry mmdebstrap newest-jdk build patroni repmgr etcd-3.5 haproxy-3.2)
+  consul-template actionlint npm gh skopeo docker-registry mmdebstrap newest-jdk build patroni repmgr etcd-3.5 haproxy-3.2)
 [ $# -gt 0 ] || set -- "${all[@]}"
 for name in "$@"; do
   if [ "$name" = -h ] || [ "$name" = --help ]; then

@@ -176,4 +176,30 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Maven's phases run the suite quick, unless -Dit.test names tests. The scripts call the plugin's goals, which this does not affect. -->
+    <profile>
+      <id>quick-integration-tests</id>
+      <activation>
+        <property>
+          <name>!it.test</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <configuration>
+                  <groups>quick</groups>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

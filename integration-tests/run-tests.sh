@@ -283,7 +283,7 @@ compile() {
   if [ "$lint" = yes ]; then
     # The compiler uses one core, so the format check runs beside it.
     lane maven format -Denforcer.skip validate
-    profile=(-Dspotless.check.skip)
+    profile=(-Dspotless.check.skip "-Dlint.exempt=$(paste -sd '|' "$root/.ci/lint-exempt")")
   fi
   build_step compile "${profile[@]}" -DskipTests test
   await_lanes

@@ -35,6 +35,7 @@ class NightlyScriptTest {
                 "install-servers.sh", "run-tests.sh", "faults.sh", "traffic.sh", "bench.sh", "with-docker.sh")) {
             fake(name, "exit 0");
         }
+        fake("fresh-clone-tests.sh", "exit 0");
         fake("deploy/test-rebuild-hooks.sh", "exit 0");
     }
 

@@ -2,6 +2,7 @@ package io.heliograph.daemon.cli.terminal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.core.config.Version;
 import io.heliograph.daemon.cli.FakeServer;
 import io.heliograph.daemon.cli.Run;
 import java.io.IOException;
@@ -161,7 +162,7 @@ class ExitCodesTest {
         Run help = Run.of("--help");
         assertThat(help.exitCode()).isZero();
         assertThat(help.out()).contains("server", "status", "failover", "check-config", "help exit-codes");
-        Run.of("--version").expectDone("heliograph development");
+        Run.of("--version").expectDone("heliograph " + Version.TEXT);
     }
 
     @Test

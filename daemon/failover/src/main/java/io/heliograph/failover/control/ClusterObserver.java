@@ -27,12 +27,12 @@ final class ClusterObserver {
 
     private final String alias;
     private final Context context;
-    private final ClusterController.Probes probes;
+    private final Probes probes;
     private final Controller.Settings settings;
     private final Inspections inspections;
     private @Nullable FailureDetector detector;
 
-    ClusterObserver(String alias, Context context, ClusterController.Probes probes, Controller.Settings settings) {
+    ClusterObserver(String alias, Context context, Probes probes, Controller.Settings settings) {
         this.alias = alias;
         this.context = context;
         this.probes = probes;

@@ -47,7 +47,7 @@ final class FailureDetector {
 
     private final String alias;
     private final Context context;
-    private final ClusterController.Probes probes;
+    private final Probes probes;
     private final HostPort master;
     private final Evidence evidence;
     private final Streak deadStreak = new Streak();
@@ -69,7 +69,7 @@ final class FailureDetector {
     /** Since when its writes had been blocked when it was last writable; null if they were not. */
     private @Nullable Moment blockedSince;
 
-    FailureDetector(String alias, Context context, ClusterController.Probes probes, HostPort master) {
+    FailureDetector(String alias, Context context, Probes probes, HostPort master) {
         this.alias = alias;
         this.context = context;
         this.probes = probes;

@@ -33,10 +33,10 @@ final class Forecasts {
 
     private final String alias;
     private final Context context;
-    private final ClusterController.Probes probes;
+    private final Probes probes;
     private final ClusterObserver observer;
 
-    Forecasts(String alias, Context context, ClusterController.Probes probes, ClusterObserver observer) {
+    Forecasts(String alias, Context context, Probes probes, ClusterObserver observer) {
         this.alias = alias;
         this.context = context;
         this.probes = probes;

@@ -70,7 +70,7 @@ final class Inspections {
 
     private final String alias;
     private final Context context;
-    private final ClusterController.Probes probes;
+    private final Probes probes;
     private final SchemaComparisons schemas;
 
     private final TableScans tables;
@@ -94,7 +94,7 @@ final class Inspections {
     private @Nullable MasterReads ofMaster;
     private @Nullable MasterReads ofPreviousMaster;
 
-    Inspections(String alias, Context context, ClusterController.Probes probes) {
+    Inspections(String alias, Context context, Probes probes) {
         this.alias = alias;
         this.context = context;
         this.probes = probes;

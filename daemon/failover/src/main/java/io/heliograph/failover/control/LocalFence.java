@@ -28,7 +28,7 @@ final class LocalFence {
 
     private final String alias;
     private final Context context;
-    private final ClusterController.Probes probes;
+    private final Probes probes;
     private final BooleanSupplier isExecuting;
     private boolean isBusy;
 
@@ -38,7 +38,7 @@ final class LocalFence {
     /**
      * @param isExecuting whether this node executes a reparent itself, and so holds the admin connections
      */
-    LocalFence(String alias, Context context, ClusterController.Probes probes, BooleanSupplier isExecuting) {
+    LocalFence(String alias, Context context, Probes probes, BooleanSupplier isExecuting) {
         this.alias = alias;
         this.context = context;
         this.probes = probes;

@@ -1,11 +1,9 @@
 package io.heliograph.failover.control;
 
 import io.heliograph.command.failover.Monitoring;
-import io.heliograph.core.condition.Condition;
+import io.heliograph.failover.control.LocalComparison.Difference;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
-import io.heliograph.failover.detect.PromotionDetector;
-import io.heliograph.failover.detect.PromotionDetector.Detection;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.MasterEvidence;
 import io.heliograph.failover.model.Moment;
@@ -15,10 +13,7 @@ import io.heliograph.failover.model.Report;
 import io.heliograph.failover.model.Sample;
 import io.heliograph.failover.model.SemiSyncOff;
 import io.heliograph.failover.model.ServerHistory;
-import io.heliograph.failover.plan.Candidates;
-import io.heliograph.failover.topology.Divergence;
 import io.heliograph.failover.topology.KnownServers;
-import io.heliograph.failover.topology.Replicas;
 import io.heliograph.failover.topology.ServerNames;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
@@ -47,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Each cluster has a <em>turn</em> every one to three seconds, in which its due servers are probed. An unstable
  * cluster is also probed between its turns, but the more of them there are, the less often: see {@link #minInterval}.
  */
-final class ProbeScheduler implements ClusterController.Probes {
+final class ProbeScheduler implements Probes {
 
     /** Between two calls of {@link #tick}. */
     static final Duration TICK = Duration.ofMillis(100);
@@ -134,14 +129,6 @@ final class ProbeScheduler implements ClusterController.Probes {
         }
     }
 
-    /**
-     * Whether a cluster is as published, as far as this node sees.
-     *
-     * @param isUrgent whether it may need another master; false for a problem that can last for months, such as a
-     *     replica that is off
-     */
-    private record Difference(boolean isDifferent, boolean isUrgent) {}
-
     /** A {@link Query.ProbeNow} that waits for its probes. */
     private record Request(Query.ProbeNow query, Cluster cluster, Moment at) {}
 
@@ -150,7 +137,8 @@ final class ProbeScheduler implements ClusterController.Probes {
         private final ServerHistory.Tracker histories = new ServerHistory.Tracker();
 
         private final News news = new News();
-        private final Memo<Difference> comparison = new Memo<>();
+        private final LocalComparison comparison =
+                new LocalComparison(context, ProbeScheduler.this, Duration.ofNanos(replicaIntervalNanos));
         private RegisteredCluster registered;
         /** The allowlist: no other server is probed. */
         private List<Target> servers = List.of();
@@ -892,42 +880,8 @@ final class ProbeScheduler implements ClusterController.Probes {
             cluster.comparedAt = context.moment();
             // stays if the comparison throws
             cluster.difference = new Difference(true, true);
-            context.runFor(
-                    alias,
-                    () -> cluster.difference = cluster.comparison.get(
-                            news(cluster.registered).filter(News.Version::isSteadyAndFresh), () -> compare(cluster)));
+            context.runFor(alias, () -> cluster.difference = cluster.comparison.of(cluster.registered, cluster.known));
         }
         return Objects.requireNonNull(cluster.difference).isDifferent();
-    }
-
-    private Difference compare(Cluster tracked) {
-        RegisteredCluster cluster = tracked.registered;
-        Map<HostPort, ProbeResult> report = report(cluster.alias());
-        boolean isWithdrawn = cluster.isWithdrawn();
-        if (isWithdrawn || report.isEmpty()) {
-            return new Difference(isWithdrawn, isWithdrawn);
-        }
-        long freshMillis = Math.max(
-                ClusterView.FRESH.toMillis(),
-                Duration.ofNanos(3 * replicaIntervalNanos).toMillis());
-        ClusterView view = ClusterView.merge(cluster.servers(), List.of(report), freshMillis, 1)
-                .map(merged -> Replicas.withoutRecipients(cluster, merged))
-                .orElseThrow();
-        HostPort master = cluster.master().address();
-        Detection detection = PromotionDetector.decide(master, tracked.known, cluster.roles(), Set.of(), view);
-        boolean isUrgent = detection.newMaster().isPresent()
-                || detection.condition().impact().severity() == Condition.Severity.CRITICAL
-                || (detection.condition() == Condition.SPLIT_BRAIN
-                        && !view.get(master).writable())
-                || PromotionDetector.returned(context.state(), cluster, view).isPresent();
-        boolean isDifferent = isUrgent
-                || detection.condition() != Condition.NONE
-                || Candidates.forSwitchover(
-                                cluster,
-                                Divergence.withErrantTransactions(cluster, view),
-                                context.now().millis())
-                        .hasFaults()
-                || KnownServers.mustRemember(KnownServers.nextKnown(master, tracked.known, view), tracked.known);
-        return new Difference(isDifferent, isUrgent);
     }
 }

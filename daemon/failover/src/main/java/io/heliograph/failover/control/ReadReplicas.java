@@ -57,7 +57,7 @@ final class ReadReplicas {
     }
 
     private final Context context;
-    private final ClusterController.Probes probes;
+    private final Probes probes;
     private final String prefix;
     private final Map<String, Tracked> clusters = new HashMap<>();
 
@@ -70,7 +70,7 @@ final class ReadReplicas {
     private boolean isRoundRunning;
     private @Nullable Moment roundAt;
 
-    ReadReplicas(Context context, ClusterController.Probes probes, String prefix) {
+    ReadReplicas(Context context, Probes probes, String prefix) {
         this.context = context;
         this.probes = probes;
         this.prefix = prefix;

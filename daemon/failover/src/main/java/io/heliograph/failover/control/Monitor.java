@@ -1,5 +1,9 @@
 package io.heliograph.failover.control;
 
+import static io.heliograph.failover.control.Progress.AGREEMENT_PERIOD;
+import static io.heliograph.failover.control.Progress.MAX_SETTLING;
+import static io.heliograph.failover.control.Progress.WARNING_INTERVAL;
+
 import io.heliograph.command.Command;
 import io.heliograph.command.Master;
 import io.heliograph.command.failover.KnownServer;
@@ -16,10 +20,8 @@ import io.heliograph.failover.model.NodeContact;
 import io.heliograph.failover.model.ProbeResult;
 import io.heliograph.failover.model.Report;
 import io.heliograph.failover.model.Sample;
-import io.heliograph.failover.model.Streak;
 import io.heliograph.failover.roles.VanishedReplicas;
 import io.heliograph.failover.status.Diagnosis;
-import io.heliograph.failover.status.Transitions;
 import io.heliograph.failover.topology.Divergence;
 import io.heliograph.failover.topology.Durability;
 import io.heliograph.failover.topology.KnownServers;
@@ -29,14 +31,11 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -48,7 +47,7 @@ import org.slf4j.event.Level;
 
 /**
  * Runs the monitoring rounds: merges the nodes' probe results, and diagnoses each cluster that is not as published. The
- * leader publishes a promotion when all rounds of {@link #AGREEMENT_PERIOD} agree on it.
+ * leader publishes a promotion when all rounds of {@link Progress#AGREEMENT_PERIOD} agree on it.
  *
  * <h2>Failures</h2>
  *
@@ -57,60 +56,8 @@ import org.slf4j.event.Level;
  */
 final class Monitor {
 
-    /** Between two rounds of the leader, which publishes. */
-    private static final Duration INTERVAL = Duration.ofMillis(200);
-    /** The same for {@link #URGENT_PERIOD} after a change, while the probes are frequent enough. */
-    private static final Duration URGENT_INTERVAL = INTERVAL.dividedBy(3);
-
-    private static final Duration URGENT_PERIOD = Duration.ofSeconds(10);
-    /** Between two rounds of a follower, which only shows the conditions. */
-    private static final Duration FOLLOWER_INTERVAL = Duration.ofMillis(500);
-    /**
-     * A follower pauses for this many times the duration of a slow round, because the leader needs the nodes' reports
-     * sooner.
-     */
-    private static final int FOLLOWER_BACKOFF = 5;
-    /** How long all rounds must agree before the publication. The new master must have been probed again meanwhile. */
-    private static final Duration AGREEMENT_PERIOD = Duration.ofMillis(300);
-    /** After a publication, a cluster is not diagnosed for this long. */
-    private static final Duration SETTLING = Duration.ofMillis(700);
-    /** The same while the nodes have not probed all servers. */
-    private static final Duration MAX_SETTLING = Duration.ofSeconds(10);
-    /** After this time without a change, a cluster with a condition is compared less often. */
-    private static final Duration STABLE_AFTER = Duration.ofSeconds(30);
-
-    private static final Duration STABLE_INTERVAL = Duration.ofSeconds(2);
-    /** The same for a condition that can last for months. */
-    private static final Duration WARNING_INTERVAL = Duration.ofMinutes(2);
     /** The leader does not act on reports that have waited longer, for example while it was frozen. */
     private static final Duration DECISION_TIMEOUT = Duration.ofSeconds(2);
-    /** Clusters that one round compares. With more, the nodes' reports would come too late. */
-    private static final int MAX_COMPARED = 200;
-    /** The same for a follower, which only shows the conditions. */
-    private static final int MAX_COMPARED_BY_FOLLOWER = 50;
-    /**
-     * Busy nodes get smaller rounds, down to {@link #SMALL_ROUND}, until they respond within this time: a late report
-     * is wasted.
-     */
-    private static final Duration PROMPT_ROUND = Duration.ofMillis(600);
-    /** The size of a round that any node can afford. {@link Priority#ROUTINE} clusters fill a round only up to it. */
-    private static final int SMALL_ROUND = 20;
-    /** So many routine clusters are added to a round of any size. */
-    private static final int MIN_ROUTINE = 4;
-    /** A cluster that has changed, or may need a failover, goes before the routine at most this often. */
-    private static final Duration CHANGED_INTERVAL = Duration.ofSeconds(1);
-    /**
-     * For a failover that is about to leave the queue. Must stay below the time for which {@link FailureDetector}
-     * trusts a round.
-     */
-    private static final Duration QUEUED_INTERVAL = Duration.ofSeconds(3);
-    /** Longer than the default failover delay and stall timeout. A longer delay needs a second examination. */
-    private static final Duration EXAMINATION_TIME = Duration.ofSeconds(4);
-
-    private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(1);
-
-    /** For overloaded nodes. The time that a report has taken is added to the ages of its probes. */
-    private static final Duration MAX_REPORT_TIMEOUT = Duration.ofSeconds(4);
 
     /** Conditions that may be wrong until every server has been probed. */
     private static final Set<Condition> NEEDS_ALL_SERVERS =
@@ -119,197 +66,32 @@ final class Monitor {
     private static final Detection HEALTHY = Detection.keep(Condition.NONE);
 
     interface Listener {
-        /** See {@link ClusterController#onRound}. */
+        /** See {@code ClusterController.onRound}. */
         void onRound(String alias, Sample<List<Report>> reports, boolean isMasterDead, @Nullable Duration silence);
-    }
-
-    /** What this node remembers of a monitored cluster. */
-    private final class Progress {
-        private RegisteredCluster cluster;
-        private Diagnosis diagnosis = Diagnosis.NONE;
-        private final Transitions transitions = new Transitions();
-
-        /** Since when all rounds have agreed on the proposal. */
-        private Moment proposedAt = context.moment();
-        /** When this node first saw the revision: earlier probes belong to another master. */
-        private Moment revisedAt = context.moment();
-        /** When this node first saw that the current master is withdrawn. */
-        private Moment withdrawnAt = context.moment();
-        /** When this node first saw the running demotion. */
-        private Moment demotingSince = context.moment();
-
-        /** When a server, a failover tool or the operator last changed something. */
-        private Moment changedAt = context.moment();
-
-        private Moment comparedAt = context.moment().plus(WARNING_INTERVAL.negated());
-        /** Since when each comparison has lacked a fresh probe of some server; null if the last one had them all. */
-        private @Nullable Moment incompleteSince = context.moment();
-
-        /** The rounds that had evidence about this {@link #isSuspect suspect}. */
-        private final Streak examination = new Streak();
-
-        /** When an {@link #examination} last ended without a failover; null for never. */
-        private @Nullable Moment examinationEndedAt;
-
-        private Streak masterDead = new Streak();
-        /** The start of the last {@link #masterDead}; outlasts the withdrawal of the master. */
-        private @Nullable Moment lostAt;
-        /** See {@link Report#named}. */
-        private Set<HostPort> reported = Set.of();
-
-        private boolean hadQuorum = true;
-        /** Whether each server has been probed at least once. */
-        private boolean hasProbedAll;
-        /** Whether the Raft log has the known servers' GTID sets from when the master died. */
-        private boolean isRemembered;
-        /** Whether a node sees a fault or an unpublished change, or no majority of the nodes has a login. */
-        private boolean isDifferent;
-
-        /** See {@link KnownServers#hasLeavingServer} and {@link VanishedReplicas#needsRounds}. */
-        private boolean needsFrequentRounds;
-
-        /**
-         * Whether the diagnosis may be out of date: a node has seen an unpublished change since, a round without a
-         * quorum has ended the proposal, or the probes for a waiting failover were too old.
-         */
-        private boolean isOutdated;
-
-        private boolean isCommitting;
-
-        /** Only for the known servers: no publication waits for it. */
-        private final CommitBudget commits = new CommitBudget();
-
-        Progress(RegisteredCluster cluster) {
-            this.cluster = cluster;
-        }
-
-        boolean hasProposal() {
-            return diagnosis.detection().masterOrNull() != null;
-        }
-
-        /** The silence of such a replica is no fault, but the rounds must still measure it. */
-        private boolean hasSemiSyncReplicaInMaintenance() {
-            return cluster.restrictions().pauses().stream()
-                    .filter(pause -> pause.until() > context.now().millis())
-                    .flatMap(pause -> Stream.ofNullable(pause.server()))
-                    .map(cluster.roles()::of)
-                    .anyMatch(ServerState::isInSetOrVanished);
-        }
-
-        boolean isDue() {
-            boolean isSettled = !isDifferent
-                    && !hasSemiSyncReplicaInMaintenance()
-                    && diagnosis.isHealthy()
-                    && cluster.roles().all(ServerState::isDiverged).isEmpty();
-            if (isSettled || isCommitting || context.isWithin(SETTLING, revisedAt)) {
-                return false;
-            } else if (isOutdated) {
-                return true;
-            }
-            Condition condition = diagnosis.detection().condition();
-            // a replica can be off for months, but a master can be waiting for the nodes
-            boolean isUrgent = hasProposal()
-                    || cluster.isDemoting()
-                    || needsFrequentRounds
-                    || (context.isLeader() && isSuspect())
-                    || condition == Condition.NO_QUORUM
-                    || diagnosis.isCritical();
-            if (context.isWithin(STABLE_AFTER, changedAt)) {
-                // without a new probe, the diagnosis would stay the same
-                return isUrgent
-                        || !comparedAt.isAfter(changedAt)
-                        || !context.isWithin(probes.resultInterval(cluster.alias()), comparedAt);
-            }
-            return !context.isWithin(isUrgent ? STABLE_INTERVAL : WARNING_INTERVAL, comparedAt);
-        }
-
-        /** Whether its reparent is blocked, or its master is down and its automatic failover is not queued yet. */
-        boolean isSuspect() {
-            if (cluster.isDemoting()) {
-                return Objects.requireNonNull(cluster.reparentOrNull())
-                                .progress()
-                                .waitingFor()
-                        != null;
-            }
-            return cluster.policy().isAutomatic()
-                    && probes.isMasterDown(cluster)
-                    && !context.failovers().isWaiting(cluster.alias());
-        }
-
-        /** Sends a suspect to the back of the line when the rounds have had the time to make its failover due. */
-        void noteExamination(Sample<?> round) {
-            examination.observe(round, isSuspect());
-            if (!examination.holds()) {
-                examinationEndedAt = null;
-            } else if (examination.heldFor(EXAMINATION_TIME)) {
-                examinationEndedAt = context.moment();
-                examination.observe(round, false);
-            }
-        }
-
-        /** @param isNext whether it is among the {@link #urgent} clusters */
-        Priority priority(boolean isNext) {
-            if (!reported.isEmpty()) {
-                return Priority.RUNNING;
-            } else if (hasProposal()) {
-                return context.isWithin(AGREEMENT_PERIOD, proposedAt) ? Priority.ROUTINE : Priority.DUE;
-            } else if (context.failovers().isWaiting(cluster.alias())) {
-                Duration interval = isOutdated ? CHANGED_INTERVAL : QUEUED_INTERVAL;
-                return isNext && !context.isWithin(interval, comparedAt) ? Priority.DUE : Priority.ROUTINE;
-            }
-            boolean mayFailOver = (cluster.isDemoting() && context.isLeader())
-                    || (cluster.policy().isAutomatic() && diagnosis.isCritical() && context.waitingFailovers() == 0);
-            if (context.isWithin(CHANGED_INTERVAL, comparedAt)) {
-                return Priority.ROUTINE;
-            }
-            return isNext ? Priority.DUE : mayFailOver || isOutdated ? Priority.MASTER_PROBE : Priority.ROUTINE;
-        }
-
-        /** Discards what earlier rounds have counted. */
-        void restart() {
-            diagnosis = diagnosis.withoutProposal();
-            masterDead = new Streak();
-            isRemembered = false;
-        }
-
-        void set(Diagnosis next) {
-            if (next.detection().condition() != diagnosis.detection().condition()
-                    || next.ofReplicas().size() != diagnosis.ofReplicas().size()) {
-                changedAt = context.moment();
-            }
-            if (!next.detection().newMaster().equals(diagnosis.detection().newMaster())) {
-                proposedAt = context.moment();
-            }
-            diagnosis = next;
-        }
     }
 
     private final Context context;
     private final Duration blankAfter;
     private final ProbeScheduler probes;
     private final Listener listener;
+    private final RoundPlanner planner;
     private final Map<String, Progress> clusters = new LinkedHashMap<>();
     /** The start of the next round; null for at once. */
     private @Nullable Moment roundAt;
 
     private boolean isRoundRunning;
 
-    /** How many clusters the next round may compare; see {@link #PROMPT_ROUND}. */
-    private int roundSize = MAX_COMPARED;
-
-    /** Until when the rounds use the {@link #MAX_REPORT_TIMEOUT}; null if the last one was prompt. */
-    private @Nullable Moment longTimeoutUntil;
-
     Monitor(Context context, Duration blankAfter, ProbeScheduler probes, Listener listener) {
         this.context = context;
         this.blankAfter = blankAfter;
         this.probes = probes;
         this.listener = listener;
+        this.planner = new RoundPlanner(context, probes, clusters);
     }
 
     /** Call for a monitored cluster that is new or has changed, and when one of its pauses has ended. */
     void update(RegisteredCluster cluster) {
-        Progress progress = clusters.computeIfAbsent(cluster.alias(), unused -> new Progress(cluster));
+        Progress progress = clusters.computeIfAbsent(cluster.alias(), unused -> new Progress(context, probes, cluster));
         if (!progress.cluster.isWithdrawn()
                 || !cluster.master().address().equals(progress.cluster.master().address())) {
             progress.withdrawnAt = context.moment();
@@ -371,101 +153,17 @@ final class Monitor {
             return roundAt;
         }
         Map<String, RegisteredCluster> requested = new LinkedHashMap<>();
-        List<Progress> suspects = suspects();
-        Set<String> urgent = urgent(suspects);
-        for (Progress progress : toCompare(urgent)) {
-            progress.comparedAt = context.moment();
-            progress.isOutdated = false;
-            requested.put(progress.cluster.alias(), progress.cluster);
-        }
+        Call.AskPeers call = planner.next(requested);
         isRoundRunning = true;
-        long unexamined = suspects.stream()
-                .filter(each -> context.wasDelayedWithin(EXAMINATION_TIME) || probes.isOverloaded())
-                .filter(each -> each.examinationEndedAt == null && !urgent.contains(each.cluster.alias()))
-                .count();
-        Query.OwnReport query = new Query.OwnReport(
-                new LinkedHashSet<>(requested.keySet()),
-                urgent,
-                context.failovers().size() + (int) unexamined);
-        if (context.isLeader()) {
-            context.setFailoversWaitingOnLeader(query.waitingFailovers());
-        }
-        Duration timeout = context.hasCome(longTimeoutUntil) ? REPORT_TIMEOUT : MAX_REPORT_TIMEOUT;
-        context.call(new Call.AskPeers(query, timeout), round -> onReports(requested, round));
+        context.call(call, round -> onReports(requested, round));
         return null;
-    }
-
-    /** Those first that have not been examined yet; empty on a follower. */
-    private List<Progress> suspects() {
-        return !context.isLeader()
-                ? List.of()
-                : clusters.values().stream()
-                        .filter(Progress::isSuspect)
-                        .sorted(Comparator.comparing(
-                                        (Progress each) -> each.examinationEndedAt,
-                                        Comparator.nullsFirst(Comparator.naturalOrder()))
-                                .thenComparing(each -> !each.cluster.isDemoting()))
-                        .toList();
-    }
-
-    /**
-     * The clusters that all nodes are to probe first: the next failovers, and the first suspects. Overloaded nodes that
-     * probed all clusters in turn would never have fresh probes of the same one.
-     */
-    private Set<String> urgent(List<Progress> suspects) {
-        Set<String> urgent = new LinkedHashSet<>(context.failovers().next());
-        suspects.stream()
-                .limit(Math.max(
-                        SMALL_ROUND - MIN_ROUTINE,
-                        2 * context.work().maxRounds() - context.failovers().size()))
-                .forEach(each -> urgent.add(each.cluster.alias()));
-        return urgent;
-    }
-
-    /** By {@link Priority}, and then those first that have waited longest. */
-    private List<Progress> toCompare(Set<String> urgent) {
-        Map<Priority, List<Progress>> due = new EnumMap<>(Priority.class);
-        clusters.forEach((alias, progress) -> {
-            if ((urgent.contains(alias) && context.failovers().isWaiting(alias)) || progress.isDue()) {
-                due.computeIfAbsent(progress.priority(urgent.contains(alias)), unused -> new ArrayList<>())
-                        .add(progress);
-            }
-        });
-        int max = context.isLeader() ? roundSize : Math.min(roundSize, MAX_COMPARED_BY_FOLLOWER);
-        List<Progress> chosen = new ArrayList<>();
-
-        List<Progress> others = new ArrayList<>();
-        due.forEach((priority, waiting) -> {
-            if (priority != Priority.ROUTINE) {
-                moveOldest(waiting, chosen, max - MIN_ROUTINE - chosen.size());
-            }
-            others.addAll(waiting);
-        });
-        // fill the remaining slots oldest first, whatever the priority, so that no cluster starves
-        moveOldest(
-                others,
-                chosen,
-                Math.max(MIN_ROUTINE, context.waitingFailovers() > 0 ? 0 : SMALL_ROUND - chosen.size()));
-        return chosen;
-    }
-
-    private static void moveOldest(List<Progress> from, List<Progress> to, int max) {
-        from.sort(Comparator.comparing(progress -> progress.comparedAt));
-        List<Progress> oldest = from.subList(0, Math.min(max, from.size()));
-        to.addAll(oldest);
-        oldest.clear();
     }
 
     private void onReports(Map<String, RegisteredCluster> requested, Sample<List<Report>> round) {
         isRoundRunning = false;
-        roundAt = context.moment().plus(INTERVAL); // in case of an exception
+        roundAt = context.moment().plus(RoundPlanner.INTERVAL); // in case of an exception
         NodeContact contact = context.contactOf(round);
-        boolean isPrompt =
-                contact.hasMajority() && round.received().since(round.sent()).compareTo(PROMPT_ROUND) < 0;
-        longTimeoutUntil = isPrompt
-                ? null
-                : contact.hasMajority() ? longTimeoutUntil : context.moment().plus(STABLE_AFTER);
-        roundSize = isPrompt ? Math.min(MAX_COMPARED, roundSize + SMALL_ROUND) : Math.max(SMALL_ROUND, roundSize / 2);
+        planner.adaptTo(contact);
         context.setContact(contact);
         noteChanges(round.value());
         requested.forEach((alias, cluster) -> {
@@ -481,20 +179,7 @@ final class Monitor {
                 context.runFor(alias, () -> evaluate(progress, round.with(reports)));
             }
         });
-        roundAt = context.moment().plus(pauseAfter(round));
-    }
-
-    private Duration pauseAfter(Sample<?> round) {
-        if (!context.isLeader()) {
-            // a round that lasted because this node was frozen must not suspend the next ones
-            Duration backoff = round.received().since(round.sent()).multipliedBy(FOLLOWER_BACKOFF);
-            return Collections.max(List.of(FOLLOWER_INTERVAL, Collections.min(List.of(backoff, MAX_SETTLING))));
-        }
-        boolean isUrgent = clusters.values().stream()
-                .anyMatch(each -> each.hasProposal()
-                        || (context.isWithin(URGENT_PERIOD, each.changedAt)
-                                && probes.resultInterval(each.cluster.alias()).compareTo(INTERVAL) < 0));
-        return isUrgent && context.waitingFailovers() == 0 ? URGENT_INTERVAL : INTERVAL;
+        roundAt = context.moment().plus(planner.pauseAfter(round));
     }
 
     /** Records which clusters to probe and to compare, and how often. */

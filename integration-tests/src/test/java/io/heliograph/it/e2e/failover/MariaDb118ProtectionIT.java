@@ -15,8 +15,4 @@ class MariaDb118ProtectionIT extends MariaDbProtectionIT {
     boolean testsReplicationLogin() {
         return false;
     }
-
-    /** Not a test here, because the nodes do not test the login on this version; see docs/risks.md. */
-    @Override
-    void when_the_replication_password_is_changed_on_the_servers_only_then_readiness_says_so() {}
 }

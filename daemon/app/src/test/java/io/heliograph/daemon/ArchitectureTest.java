@@ -120,9 +120,21 @@ class ArchitectureTest {
             core.stores: kv kv.consul kv.etcd kv.jdbc kv.kubernetes kv.zookeeper core.config core.delivery core.layout
                 core.text
             core.text:
-            failover.control: kv net command command.failover command.remedy fsm core.condition failover.db
-                failover.detect failover.explain failover.model failover.plan failover.rebuild failover.reparent
-                failover.roles failover.status failover.topology
+            failover.control: kv net command command.failover fsm core.condition failover.control.decide
+                failover.control.diagnose failover.control.execute failover.control.probe failover.control.step
+                failover.db failover.model failover.reparent failover.roles failover.status failover.topology
+            failover.control.decide: net command command.failover fsm core.condition failover.control.probe
+                failover.control.step failover.db failover.explain failover.model failover.plan failover.rebuild
+                failover.reparent failover.status failover.topology
+            failover.control.diagnose: kv net command command.failover fsm core.condition failover.control.probe
+                failover.control.step failover.db failover.detect failover.explain failover.model failover.roles
+                failover.status failover.topology
+            failover.control.execute: kv net command command.failover command.remedy fsm failover.control.probe
+                failover.control.step failover.db failover.explain failover.model failover.plan failover.rebuild
+                failover.reparent failover.roles failover.topology
+            failover.control.probe: kv net command command.failover fsm core.condition failover.control.step failover.db
+                failover.detect failover.model failover.plan failover.rebuild failover.roles failover.topology
+            failover.control.step: net command command.failover fsm failover.db failover.model failover.topology
             failover.db: kv net command.failover
             failover.db.client: kv net failover.db
             failover.detect: net command command.failover fsm core.condition failover.db failover.explain failover.model
@@ -142,8 +154,8 @@ class ArchitectureTest {
             failover.roles: kv net command command.failover command.remedy fsm failover.db failover.explain
                 failover.model failover.plan failover.rebuild failover.topology
             failover.runtime: net command command.failover fsm raft core.condition core.group core.masters core.process
-                core.text failover.control failover.db failover.db.client failover.model failover.plan failover.status
-                failover.topology
+                core.text failover.control failover.control.step failover.db failover.db.client failover.model
+                failover.plan failover.status failover.topology
             failover.status: net command command.failover command.remedy fsm core.condition failover.db failover.detect
                 failover.explain failover.model failover.plan failover.rebuild failover.reparent failover.roles
                 failover.topology
@@ -203,14 +215,14 @@ class ArchitectureTest {
     }
 
     private static GivenClassesConjunction inController(List<String> packages) {
-        return in(packages.stream().map(name -> FAILOVER + "." + name).toArray(String[]::new));
+        return in(packages.stream().map(name -> FAILOVER + "." + name + "..").toArray(String[]::new));
     }
 
     private static List<Path> sourcesOf(List<String> packages) throws IOException {
-        try (Stream<Path> files =
-                Files.walk(Path.of("../failover/src/main/java").resolve(FAILOVER.replace('.', '/')))) {
-            return files.filter(file ->
-                            packages.contains(file.getParent().getFileName().toString()))
+        Path root = Path.of("../failover/src/main/java", FAILOVER.split("\\."));
+        try (Stream<Path> files = Files.walk(root)) {
+            return files.filter(file -> Files.isRegularFile(file)
+                            && packages.stream().anyMatch(name -> file.startsWith(root.resolve(name))))
                     .toList();
         }
     }
@@ -358,7 +370,7 @@ class ArchitectureTest {
     void when_a_layer_of_the_controller_uses_another_then_only_a_lower_one() {
         List<String> layers = Stream.concat(
                         Stream.of(ROOT + "core.condition", FAILOVER + ".db"),
-                        CORE.stream().map(name -> FAILOVER + "." + name))
+                        CORE.stream().map(name -> FAILOVER + "." + name + ".."))
                 .toList();
         for (int i = 0; i < layers.size(); i++) {
             hold(in(layers.get(i))
@@ -371,6 +383,19 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat(resideInAnyPackage(FAILOVER + "..", ROOT + "fsm..", ROOT + "raft..")
                         .and(not(resideInAPackage(FAILOVER + ".db..")))));
+    }
+
+    @Test
+    void when_a_step_of_the_controller_uses_another_then_only_an_earlier_one() {
+        List<String> steps = Stream.of("step", "probe", "diagnose", "decide", "execute")
+                .map(name -> FAILOVER + ".control." + name)
+                .toList();
+        for (int i = 0; i < steps.size(); i++) {
+            hold(in(steps.get(i))
+                    .should()
+                    .dependOnClassesThat(resideInAPackage(FAILOVER + ".control..")
+                            .and(not(resideInAnyPackage(steps.subList(0, i + 1).toArray(String[]::new))))));
+        }
     }
 
     @Test
@@ -431,7 +456,7 @@ class ArchitectureTest {
     void when_the_controller_decides_then_it_searches_no_text() {
         GivenClassesConjunction deciding = inController(CORE)
                 .and()
-                .haveNameNotMatching(".*\\.control\\.Context"); // looks for this project in a stack trace
+                .haveNameNotMatching(".*\\.step\\.Context"); // looks for this project in a stack trace
         hold(deciding.should()
                 .callMethodWhere(target(owner(equivalentTo(String.class)))
                         .and(target(nameMatching(

@@ -5,6 +5,23 @@ import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.failover.Reparent.Fact;
 import io.heliograph.command.failover.ServerState;
 import io.heliograph.core.condition.ActiveCondition;
+import io.heliograph.failover.control.decide.ClusterObserver;
+import io.heliograph.failover.control.decide.FailureDetector;
+import io.heliograph.failover.control.decide.Forecasts;
+import io.heliograph.failover.control.execute.AdminLoop;
+import io.heliograph.failover.control.execute.BlockedCommits;
+import io.heliograph.failover.control.execute.Execution;
+import io.heliograph.failover.control.execute.HookSlot;
+import io.heliograph.failover.control.execute.LocalFence;
+import io.heliograph.failover.control.execute.Reconciler;
+import io.heliograph.failover.control.execute.SpentMeasures;
+import io.heliograph.failover.control.probe.Inspections;
+import io.heliograph.failover.control.probe.Probes;
+import io.heliograph.failover.control.step.Call;
+import io.heliograph.failover.control.step.Context;
+import io.heliograph.failover.control.step.Guard;
+import io.heliograph.failover.control.step.Priority;
+import io.heliograph.failover.control.step.Settings;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.ClusterView;
@@ -53,7 +70,7 @@ final class ClusterController {
     private final String alias;
     private final Context context;
     private final Probes probes;
-    private final Controller.Settings settings;
+    private final Settings settings;
     private final HookSlot hookSlot;
     private final ClusterObserver observer;
     private final Forecasts forecasts;
@@ -75,7 +92,7 @@ final class ClusterController {
     /** When locked reads last showed that this cluster {@link #canWait} for the failovers of others; null for never. */
     private @Nullable Moment yieldedAt;
 
-    ClusterController(String alias, Context context, Probes probes, Controller.Settings settings) {
+    ClusterController(String alias, Context context, Probes probes, Settings settings) {
         this.alias = alias;
         this.context = context;
         this.probes = probes;

@@ -1,14 +1,23 @@
 package io.heliograph.failover.control;
 
-import io.heliograph.command.failover.FailoverLimit;
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.core.condition.ActiveCondition;
+import io.heliograph.failover.control.diagnose.Monitor;
+import io.heliograph.failover.control.diagnose.ReadReplicas;
+import io.heliograph.failover.control.probe.News;
+import io.heliograph.failover.control.probe.ProbeScheduler;
+import io.heliograph.failover.control.step.Context;
+import io.heliograph.failover.control.step.Effect;
+import io.heliograph.failover.control.step.Event;
+import io.heliograph.failover.control.step.Memo;
+import io.heliograph.failover.control.step.Query;
+import io.heliograph.failover.control.step.Settings;
+import io.heliograph.failover.control.step.WorkQueue;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.ClusterStatus;
 import io.heliograph.failover.model.Forecast;
-import io.heliograph.failover.model.Hook;
 import io.heliograph.failover.model.MasterEvidence;
 import io.heliograph.failover.model.Moment;
 import io.heliograph.failover.model.Now;
@@ -34,7 +43,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -49,9 +57,6 @@ import org.slf4j.event.Level;
  * <p>Threads: one at a time.
  */
 public final class Controller {
-
-    /** The environment runs this many calls on admin connections at a time. Further ones wait for a thread. */
-    public static final int ADMIN_THREADS = 128;
 
     /** Two scans of the state are at least one millisecond apart for every this many clusters. */
     private static final int CLUSTERS_PER_MILLI = 50;
@@ -70,28 +75,6 @@ public final class Controller {
 
     /** Between two attempts of a leader without a login to transfer its leadership. */
     private static final Duration TRANSFER_INTERVAL = Duration.ofSeconds(10);
-
-    /**
-     * @param kinds the types of database that this node has a login for, until an {@link Event.LoginsChanged}
-     * @param replicaInterval between two probes of a replica
-     * @param blankAfter the keys of a dead master are blanked after this time; zero for never
-     * @param replicaPrefix of the keys of the replica lists
-     * @param hooks those that are configured on this node
-     * @param node the id of this node
-     * @param dataCentre of this node
-     * @param isSameHost whether a host name refers to a server; must not block
-     */
-    public record Settings(
-            Set<Monitoring.Kind> kinds,
-            Duration replicaInterval,
-            Duration blankAfter,
-            String replicaPrefix,
-            Set<Hook> hooks,
-            Duration hookTimeout,
-            FailoverLimit failoverLimit,
-            String node,
-            String dataCentre,
-            BiPredicate<HostPort, String> isSameHost) {}
 
     /** A monitored cluster. */
     private static final class Entry {
@@ -197,7 +180,7 @@ public final class Controller {
 
     private void runTimers() {
         if (!clusters.isEmpty() && context.hasCome(tickAt)) {
-            tickAt = context.moment().plus(ProbeScheduler.TICK);
+            tickAt = context.moment().plus(WorkQueue.TICK);
             context.runFor("", this::tick);
         }
         if (nextDeadline != null && context.hasCome(nextDeadline)) {

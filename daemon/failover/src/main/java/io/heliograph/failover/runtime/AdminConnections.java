@@ -2,7 +2,7 @@ package io.heliograph.failover.runtime;
 
 import static io.heliograph.failover.db.client.ServerRequest.outcomeOf;
 
-import io.heliograph.failover.control.Call;
+import io.heliograph.failover.control.step.Call;
 import io.heliograph.failover.db.Inspection;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.Outcome;

@@ -1,6 +1,6 @@
 package io.heliograph.failover.runtime;
 
-import io.heliograph.failover.control.Controller;
+import io.heliograph.failover.control.step.Context;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.net.HostPort;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -23,7 +23,7 @@ final class AdminThreads implements AutoCloseable {
     private static final int MAX_FOR_UNREACHABLE = 64;
 
     private final Set<HostPort> unreachable = ConcurrentHashMap.newKeySet();
-    private final ElasticPool forReachable = new ElasticPool("admin", Controller.ADMIN_THREADS);
+    private final ElasticPool forReachable = new ElasticPool("admin", Context.ADMIN_THREADS);
     /** Has no queue: an old master that returns must be fenced at once, not after the timeouts of all others. */
     private final ExecutorService forUnreachable = new ThreadPoolExecutor(
             0,

@@ -1,9 +1,9 @@
 package io.heliograph.failover.runtime;
 
 import io.heliograph.failover.control.Controller;
-import io.heliograph.failover.control.Effect;
-import io.heliograph.failover.control.Event;
-import io.heliograph.failover.control.Query;
+import io.heliograph.failover.control.step.Effect;
+import io.heliograph.failover.control.step.Event;
+import io.heliograph.failover.control.step.Query;
 import io.heliograph.failover.model.Moment;
 import io.heliograph.failover.model.Now;
 import io.netty.util.concurrent.DefaultThreadFactory;

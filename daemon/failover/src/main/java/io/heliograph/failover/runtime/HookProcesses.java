@@ -1,7 +1,7 @@
 package io.heliograph.failover.runtime;
 
 import io.heliograph.core.process.ProgramRunner;
-import io.heliograph.failover.control.Call;
+import io.heliograph.failover.control.step.Call;
 import io.heliograph.failover.model.Hook;
 import io.heliograph.net.HostPort;
 import java.nio.file.Path;

@@ -8,11 +8,12 @@ import io.heliograph.core.group.QueriesProto;
 import io.heliograph.core.group.QueryFormat;
 import io.heliograph.core.masters.WriteOutcome;
 import io.heliograph.core.masters.WriteService;
-import io.heliograph.failover.control.Call;
 import io.heliograph.failover.control.Controller;
-import io.heliograph.failover.control.Effect;
-import io.heliograph.failover.control.Event;
-import io.heliograph.failover.control.Query;
+import io.heliograph.failover.control.step.Call;
+import io.heliograph.failover.control.step.Effect;
+import io.heliograph.failover.control.step.Event;
+import io.heliograph.failover.control.step.Query;
+import io.heliograph.failover.control.step.Settings;
 import io.heliograph.failover.db.CopyResult;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
@@ -114,7 +115,7 @@ final class LiveEnvironment implements AutoCloseable {
         this.rebuilds = new LiveRebuilds(admins, settings.hooks(), settings.saveVariables(), this::mayErase);
         Controller controller = new Controller(
                 state,
-                new Controller.Settings(
+                new Settings(
                         settings.kinds().get(),
                         settings.replicaInterval(),
                         settings.blankAfter(),

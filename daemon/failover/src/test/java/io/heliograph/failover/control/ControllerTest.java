@@ -8,6 +8,11 @@ import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.command.failover.Placement;
 import io.heliograph.core.condition.Condition;
+import io.heliograph.failover.control.step.Call;
+import io.heliograph.failover.control.step.Effect;
+import io.heliograph.failover.control.step.Event;
+import io.heliograph.failover.control.step.Query;
+import io.heliograph.failover.control.step.WorkQueue;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.model.ClusterStatus;
 import io.heliograph.failover.model.Readiness;
@@ -74,7 +79,7 @@ class ControllerTest {
 
         node.runFor(Duration.ofMillis(60_400));
         assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
-        node.runFor(ProbeScheduler.TICK);
+        node.runFor(WorkQueue.TICK);
         assertThat(status().condition()).isEqualTo(Condition.NONE);
     }
 
@@ -90,7 +95,7 @@ class ControllerTest {
     void when_a_probe_finds_the_only_replica_stopped_then_the_status_is_blocked_without_a_round() {
         servers.get(DB2).stopReplication();
         node.step(new Event.ConnectionLost(DB2));
-        node.runFor(ProbeScheduler.TICK.multipliedBy(2));
+        node.runFor(WorkQueue.TICK.multipliedBy(2));
         assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
     }
 
@@ -174,7 +179,7 @@ class ControllerTest {
 
         servers.get(DB2).stopApplier();
         node.ask(new Query.ProbeSoon("orders"));
-        node.runFor(ProbeScheduler.TICK.multipliedBy(2));
+        node.runFor(WorkQueue.TICK.multipliedBy(2));
 
         assertThat(status().condition()).isEqualTo(Condition.FAILOVER_UNAVAILABLE);
     }

@@ -10,6 +10,10 @@ import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.failover.ServerState;
 import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
+import io.heliograph.failover.control.step.Call;
+import io.heliograph.failover.control.step.Event;
+import io.heliograph.failover.control.step.Query;
+import io.heliograph.failover.control.step.WorkQueue;
 import io.heliograph.failover.db.Inspection;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
@@ -99,8 +103,8 @@ class MassFailoverTest {
     }
 
     private void tick() {
-        node.runFor(ProbeScheduler.TICK);
-        masters.values().forEach(master -> serversAt.get(master.address()).advance(ProbeScheduler.TICK.toMillis()));
+        node.runFor(WorkQueue.TICK);
+        masters.values().forEach(master -> serversAt.get(master.address()).advance(WorkQueue.TICK.toMillis()));
         for (var start : node.pending(Call.class)) {
             Call<?> call = start.value().call();
             if (call instanceof Call.AskPeers ask) {
@@ -121,13 +125,13 @@ class MassFailoverTest {
     }
 
     private void runFor(Duration time) {
-        for (long i = time.dividedBy(ProbeScheduler.TICK); i > 0; i--) {
+        for (long i = time.dividedBy(WorkQueue.TICK); i > 0; i--) {
             tick();
         }
     }
 
     private void runUntil(BooleanSupplier condition, Duration limit) {
-        for (long i = limit.dividedBy(ProbeScheduler.TICK); !condition.getAsBoolean(); i--) {
+        for (long i = limit.dividedBy(WorkQueue.TICK); !condition.getAsBoolean(); i--) {
             assertThat(i).as("ticks left").isPositive();
             tick();
         }

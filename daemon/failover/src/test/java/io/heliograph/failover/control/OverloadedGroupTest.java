@@ -8,6 +8,8 @@ import io.heliograph.command.failover.RoleState;
 import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
+import io.heliograph.failover.control.step.Call;
+import io.heliograph.failover.control.step.Effect;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.sim.SimServer;

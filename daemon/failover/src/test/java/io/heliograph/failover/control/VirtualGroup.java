@@ -2,6 +2,9 @@ package io.heliograph.failover.control;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.failover.Monitoring;
+import io.heliograph.failover.control.step.Call;
+import io.heliograph.failover.control.step.Event;
+import io.heliograph.failover.control.step.WorkQueue;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Inspection;
 import io.heliograph.failover.db.Outcome;
@@ -84,8 +87,8 @@ final class VirtualGroup {
     }
 
     void tick() {
-        nodes.forEach(node -> node.runFor(ProbeScheduler.TICK));
-        clusters.values().forEach(servers -> servers.advance(ProbeScheduler.TICK.toMillis()));
+        nodes.forEach(node -> node.runFor(WorkQueue.TICK));
+        clusters.values().forEach(servers -> servers.advance(WorkQueue.TICK.toMillis()));
         boolean servesRounds = ++ticks % ticksPerRound == 0;
         for (VirtualNode node : nodes) {
             node.pending(Call.class).stream()

@@ -11,6 +11,11 @@ import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.command.failover.Placement;
 import io.heliograph.core.fakes.StateMachineFixture;
+import io.heliograph.failover.control.step.Call;
+import io.heliograph.failover.control.step.Effect;
+import io.heliograph.failover.control.step.Event;
+import io.heliograph.failover.control.step.Query;
+import io.heliograph.failover.control.step.Settings;
 import io.heliograph.failover.model.ClusterStatus;
 import io.heliograph.failover.model.Moment;
 import io.heliograph.failover.model.Now;
@@ -39,23 +44,23 @@ import org.slf4j.event.Level;
 /**
  * A real controller and state machine in virtual time. Commits succeed at once, and the test answers all other calls.
  */
-final class VirtualNode {
+public final class VirtualNode {
 
     private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
 
     /** Every effect but the calls and the timers, oldest first. */
-    final List<Effect> effects = new ArrayList<>();
+    public final List<Effect> effects = new ArrayList<>();
     /** The result of a call; null leaves the call in {@link #pending}. */
-    Function<Call<?>, @Nullable Object> environment = call -> null;
+    public Function<Call<?>, @Nullable Object> environment = call -> null;
 
-    boolean holdsCommits;
+    public boolean holdsCommits;
     /** Otherwise, an exception in the controller fails the test. */
-    boolean allowsErrors;
+    public boolean allowsErrors;
 
-    long nanos = 1;
+    public long nanos = 1;
 
     private final StateMachine machine = new StateMachineFixture().machine();
-    private final Controller.Settings settings;
+    private final Settings settings;
     private final Map<String, ClusterStatus> statuses = new HashMap<>();
     private final List<Sample<Effect.Start>> pending = new ArrayList<>();
     private final Deque<Event> events = new ArrayDeque<>();
@@ -64,8 +69,8 @@ final class VirtualNode {
     private @Nullable Moment wakeAt;
     private long term;
 
-    VirtualNode(Duration blankAfter, Monitoring.Kind... logins) {
-        settings = new Controller.Settings(
+    public VirtualNode(Duration blankAfter, Monitoring.Kind... logins) {
+        settings = new Settings(
                 Set.of(logins),
                 Duration.ofSeconds(5),
                 blankAfter,
@@ -81,76 +86,76 @@ final class VirtualNode {
     }
 
     /** Replaces the controller with one that remembers nothing. */
-    void restart() {
+    public void restart() {
         controller = new Controller(machine::state, settings);
         pending.clear();
         statuses.clear();
         step(leadership);
     }
 
-    void setLeader(boolean isLeader) {
+    public void setLeader(boolean isLeader) {
         leadership = new Event.LeadershipChanged(isLeader ? ++term : 0, 3);
         step(leadership);
     }
 
-    Moment moment() {
+    public Moment moment() {
         return new Moment(nanos);
     }
 
-    long millis() {
+    public long millis() {
         return START.plusNanos(nanos).toEpochMilli();
     }
 
-    ReplicatedState state() {
+    public ReplicatedState state() {
         return machine.state();
     }
 
-    RegisteredCluster cluster(String alias) {
+    public RegisteredCluster cluster(String alias) {
         return state().clusters().get(alias).orElseThrow();
     }
 
-    Optional<ClusterStatus> status(String alias) {
+    public Optional<ClusterStatus> status(String alias) {
         return Optional.ofNullable(statuses.get(alias));
     }
 
-    boolean isAsleep() {
+    public boolean isAsleep() {
         return wakeAt == null && pending.isEmpty();
     }
 
     /**
      * Registers and monitors a cluster whose master is the first server. The controller learns of it in the next step.
      */
-    void add(String alias, Monitoring.Kind kind, List<HostPort> servers) {
+    public void add(String alias, Monitoring.Kind kind, List<HostPort> servers) {
         commit(setMaster(alias, servers.get(0)));
         commit(new Command.ConfigureCluster(
                 alias, servers.get(0), null, new ClusterSettings(kind, servers, FailoverPolicy.NONE, Placement.NONE)));
         events.add(new Event.Applied());
     }
 
-    void configure(String alias, @Nullable ClusterSettings next) {
+    public void configure(String alias, @Nullable ClusterSettings next) {
         RegisteredCluster cluster = cluster(alias);
         apply(new Command.ConfigureCluster(
                 alias, cluster.master().address(), cluster.settings().orElse(null), next));
     }
 
-    void setServers(String alias, List<HostPort> servers) {
+    public void setServers(String alias, List<HostPort> servers) {
         ClusterSettings before = cluster(alias).settings().orElseThrow();
         configure(alias, new ClusterSettings(before.kind(), servers, before.policy(), before.placement()));
     }
 
-    void setPolicy(String alias, FailoverPolicy policy) {
+    public void setPolicy(String alias, FailoverPolicy policy) {
         configure(alias, cluster(alias).settings().orElseThrow().withPolicy(policy));
     }
 
-    void publish(String alias, HostPort master) {
+    public void publish(String alias, HostPort master) {
         apply(setMaster(alias, master));
     }
 
-    Command.SetMaster setMaster(String alias, HostPort master) {
+    public Command.SetMaster setMaster(String alias, HostPort master) {
         return new Command.SetMaster(alias, "mysql/master", new Master(master, "", ""), null, true, "", millis(), 0);
     }
 
-    void apply(Command command) {
+    public void apply(Command command) {
         assertThat(commit(command)).as("%s changes the state", command).isTrue();
         step(new Event.Applied());
     }
@@ -161,7 +166,7 @@ final class VirtualNode {
         return ResultCodec.decode(result) instanceof CommandResult.Done done && done.changed();
     }
 
-    @SuppressWarnings("unchecked") // the controller answers a Query<R> with an R
+    @SuppressWarnings("unchecked") public // the controller answers a Query<R> with an R
     <R> R ask(Query<R> query) {
         int before = effects.size();
         step(new Event.Request(1, query));
@@ -172,7 +177,7 @@ final class VirtualNode {
     }
 
     /** Lets time pass, with a tick whenever the controller has asked for one. */
-    void runFor(Duration duration) {
+    public void runFor(Duration duration) {
         drain();
         long end = nanos + duration.toNanos();
         while (wakeAt != null && wakeAt.nanos() <= end) {
@@ -184,26 +189,26 @@ final class VirtualNode {
     }
 
     /** Lets time pass with only one tick, at its end. */
-    void jump(Duration duration) {
+    public void jump(Duration duration) {
         drain();
         nanos += duration.toNanos();
         step(new Event.Tick());
     }
 
     /** The calls of one type that have not completed, each with the moment of its start. */
-    List<Sample<Effect.Start>> pending(Class<?> type) {
+    public List<Sample<Effect.Start>> pending(Class<?> type) {
         return pending.stream()
                 .filter(start -> type.isInstance(start.value().call()))
                 .toList();
     }
 
-    void complete(Sample<Effect.Start> start, Object result) {
+    public void complete(Sample<Effect.Start> start, Object result) {
         pending.remove(start);
         step(new Event.Completed(start.value().id(), new Sample<>(result, start.sent(), moment())));
     }
 
     /** Handles an event, and the completions of all calls that the environment answers at once. */
-    void step(Event event) {
+    public void step(Event event) {
         events.add(event);
         drain();
     }

@@ -3,9 +3,9 @@ package io.heliograph.failover.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.heliograph.failover.control.Effect;
-import io.heliograph.failover.control.Event;
-import io.heliograph.failover.control.Query;
+import io.heliograph.failover.control.step.Effect;
+import io.heliograph.failover.control.step.Event;
+import io.heliograph.failover.control.step.Query;
 import io.heliograph.failover.model.Now;
 import io.heliograph.net.HostPort;
 import java.time.Duration;

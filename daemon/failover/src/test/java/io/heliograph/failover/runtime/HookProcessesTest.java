@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.heliograph.command.failover.Reparent;
-import io.heliograph.failover.control.Call;
+import io.heliograph.failover.control.step.Call;
 import io.heliograph.failover.model.Hook;
 import io.heliograph.net.HostPort;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.heliograph.failover.sim;
 
-import io.heliograph.failover.control.Call;
+import io.heliograph.failover.control.step.Call;
 import io.heliograph.failover.db.CommitStall;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.MissingPrivileges;

@@ -2,7 +2,7 @@ package io.heliograph.failover.sim;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.failover.Reparent;
-import io.heliograph.failover.control.Call;
+import io.heliograph.failover.control.step.Call;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.model.Hook;
 import io.heliograph.fsm.RegisteredCluster;

@@ -1,12 +1,13 @@
 package io.heliograph.failover.sim;
 
 import io.heliograph.command.Command;
-import io.heliograph.failover.control.Call;
 import io.heliograph.failover.control.Controller;
-import io.heliograph.failover.control.Effect;
-import io.heliograph.failover.control.Event;
-import io.heliograph.failover.control.Guard;
-import io.heliograph.failover.control.Query;
+import io.heliograph.failover.control.step.Call;
+import io.heliograph.failover.control.step.Effect;
+import io.heliograph.failover.control.step.Event;
+import io.heliograph.failover.control.step.Guard;
+import io.heliograph.failover.control.step.Query;
+import io.heliograph.failover.control.step.Settings;
 import io.heliograph.failover.db.Inspection;
 import io.heliograph.failover.model.ClusterStatus;
 import io.heliograph.failover.model.Moment;
@@ -177,7 +178,7 @@ public final class SimNode {
         private final StateMachine machine = new StateMachine(SimLog.GROUP, new StateListener() {});
         private final Controller controller = new Controller(
                 machine::state,
-                new Controller.Settings(
+                new Settings(
                         Set.of(sim.setup.kind()),
                         sim.setup.replicaInterval,
                         sim.setup.blankAfter,

@@ -11,7 +11,7 @@ import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
-import io.heliograph.failover.control.Query;
+import io.heliograph.failover.control.step.Query;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;

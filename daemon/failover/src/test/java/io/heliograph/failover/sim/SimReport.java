@@ -2,7 +2,7 @@ package io.heliograph.failover.sim;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.Master;
-import io.heliograph.failover.control.Query;
+import io.heliograph.failover.control.step.Query;
 import io.heliograph.failover.detect.ReportedMaster;
 import io.heliograph.failover.detect.Survey;
 import io.heliograph.fsm.RegisteredCluster;

@@ -4,7 +4,7 @@ import io.heliograph.command.Command;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.failover.RoleState;
-import io.heliograph.failover.control.Effect;
+import io.heliograph.failover.control.step.Effect;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.model.ClusterStatus;
 import io.heliograph.failover.sim.check.Erasures;

@@ -1,8 +1,8 @@
 package io.heliograph.failover.sim.history;
 
 import io.heliograph.command.failover.FailoverLimit;
-import io.heliograph.failover.control.Call;
-import io.heliograph.failover.control.Effect;
+import io.heliograph.failover.control.step.Call;
+import io.heliograph.failover.control.step.Effect;
 import io.heliograph.failover.model.Hook;
 import io.heliograph.failover.sim.Setup;
 import io.heliograph.failover.sim.SimHooks;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.failover.Reparent;
-import io.heliograph.failover.control.Query;
+import io.heliograph.failover.control.step.Query;
 import io.heliograph.failover.explain.DryRunText;
 import io.heliograph.failover.model.Forecast;
 import io.heliograph.failover.sim.Setup;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.failover.Step;
-import io.heliograph.failover.control.Call;
-import io.heliograph.failover.control.Effect;
+import io.heliograph.failover.control.step.Call;
+import io.heliograph.failover.control.step.Effect;
 import io.heliograph.failover.sim.Network;
 import io.heliograph.failover.sim.Setup;
 import io.heliograph.failover.sim.SimNode;

@@ -6,7 +6,7 @@ import io.heliograph.command.failover.FailoverLimit;
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
-import io.heliograph.failover.control.Effect;
+import io.heliograph.failover.control.step.Effect;
 import io.heliograph.failover.model.Hook;
 import io.heliograph.failover.sim.Network;
 import io.heliograph.failover.sim.Setup;

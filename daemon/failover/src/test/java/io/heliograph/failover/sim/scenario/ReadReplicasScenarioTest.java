@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.failover.ClusterSettings;
-import io.heliograph.failover.control.Query;
+import io.heliograph.failover.control.step.Query;
 import io.heliograph.failover.sim.Network;
 import io.heliograph.failover.sim.Setup;
 import io.heliograph.failover.sim.SimNode;

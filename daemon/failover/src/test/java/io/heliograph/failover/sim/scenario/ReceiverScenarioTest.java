@@ -2,8 +2,8 @@ package io.heliograph.failover.sim.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.heliograph.failover.control.Call;
-import io.heliograph.failover.control.Effect;
+import io.heliograph.failover.control.step.Call;
+import io.heliograph.failover.control.step.Effect;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.sim.Network;
 import io.heliograph.failover.sim.Setup;

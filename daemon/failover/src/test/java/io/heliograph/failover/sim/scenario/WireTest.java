@@ -3,7 +3,7 @@ package io.heliograph.failover.sim.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.core.group.QueriesProto;
-import io.heliograph.failover.control.Query;
+import io.heliograph.failover.control.step.Query;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.Report;
 import io.heliograph.failover.sim.Setup;

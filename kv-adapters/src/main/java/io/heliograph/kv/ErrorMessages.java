@@ -2,6 +2,7 @@ package io.heliograph.kv;
 
 import java.util.Objects;
 import java.util.function.Function;
+import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
 
 /** Turns exceptions of client libraries into the one-line messages of {@link StoreResult}. */
@@ -44,9 +45,9 @@ public final class ErrorMessages {
 
     /** Replaces line breaks and control characters by spaces, and shortens {@code text} to 400 characters. */
     public static String oneLine(String text) {
-        String line = text.substring(0, Math.min(text.length(), MAX_INPUT_CHARACTERS))
+        String line = StringUtils.left(text, MAX_INPUT_CHARACTERS)
                 .replaceAll("[\\s\\p{Cntrl}]+", " ")
                 .strip();
-        return line.length() <= MAX_CHARACTERS ? line : line.substring(0, MAX_CHARACTERS - 1) + "…";
+        return StringUtils.abbreviate(line, "…", MAX_CHARACTERS);
     }
 }

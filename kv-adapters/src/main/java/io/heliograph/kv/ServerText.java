@@ -3,6 +3,7 @@ package io.heliograph.kv;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.regex.Pattern;
+import org.apache.commons.lang3.StringUtils;
 
 /**
  * What Heliograph repeats of the text that an SQL server sends, be it a monitored database or a store.
@@ -111,7 +112,7 @@ public final class ServerText {
      */
     public static String name(String text) {
         return NOT_IN_NAME
-                .matcher(text.substring(0, Math.min(text.length(), MAX_NAME)))
+                .matcher(StringUtils.left(text, MAX_NAME))
                 .replaceAll("?");
     }
 }

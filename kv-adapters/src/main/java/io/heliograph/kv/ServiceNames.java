@@ -6,6 +6,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import org.apache.commons.lang3.StringUtils;
 
 /** Derives the name of a cluster's service, in Consul or Kubernetes, from its alias. Threads: any. */
 public final class ServiceNames {
@@ -44,7 +45,7 @@ public final class ServiceNames {
         String label =
                 alias.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]+", "-").replaceAll("^-|-$", "");
         String hash = "-" + hash(alias);
-        String shortened = label.substring(0, Math.min(label.length(), room(template) - hash.length()));
+        String shortened = StringUtils.left(label, room(template) - hash.length());
         return template.replace(ALIAS, (shortened + hash).replaceAll("^-", ""));
     }
 

@@ -1,5 +1,6 @@
 package io.heliograph.kv.consul;
 
+import com.google.common.base.Throwables;
 import io.heliograph.kv.ReadBudget;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -78,12 +79,7 @@ final class BoundedResponseBody extends ResponseBody {
 
     /** Whether {@link TooLarge} is among the causes of {@code failure}. */
     static boolean isTooLarge(Throwable failure) {
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof TooLarge) {
-                return true;
-            }
-        }
-        return false;
+        return Throwables.getCausalChain(failure).stream().anyMatch(TooLarge.class::isInstance);
     }
 
     @Override

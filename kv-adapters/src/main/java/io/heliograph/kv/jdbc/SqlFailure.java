@@ -1,5 +1,6 @@
 package io.heliograph.kv.jdbc;
 
+import com.google.common.base.Throwables;
 import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.ServerText;
 import java.io.IOException;
@@ -165,16 +166,12 @@ final class SqlFailure {
 
     /** Whether the connection broke, so that the database rolls back. */
     static boolean isConnectionLoss(SQLException failure) {
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof SQLNonTransientConnectionException
+        return Throwables.getCausalChain(failure).stream()
+                .anyMatch(cause -> cause instanceof SQLNonTransientConnectionException
                     || cause instanceof SQLTransientConnectionException
                     || cause instanceof SQLRecoverableException
                     || cause instanceof IOException
-                    || (cause instanceof SQLException e && isState(e, Set.of("08", "57")) && !isCancelled(e))) {
-                return true;
-            }
-        }
-        return false;
+                    || (cause instanceof SQLException e && isState(e, Set.of("08", "57")) && !isCancelled(e)));
     }
 
     /** PostgreSQL's query_canceled: a statement timed out, but the connection still works. */
@@ -200,7 +197,7 @@ final class SqlFailure {
      */
     private static String stateOf(SQLException failure) {
         String state = "";
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+        for (Throwable cause : Throwables.getCausalChain(failure)) {
             if (cause instanceof SQLException e && e.getSQLState() != null) {
                 state = isDriverDefault(e) ? "" : e.getSQLState();
             }

@@ -2,6 +2,7 @@ package io.heliograph.kv.kubernetes;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.google.common.base.Throwables;
 import io.fabric8.kubernetes.api.model.HasMetadata;
 import io.fabric8.kubernetes.api.model.ListMeta;
 import io.fabric8.kubernetes.client.Config;
@@ -402,12 +403,9 @@ final class KubernetesApi implements AutoCloseable {
     }
 
     private static String causeOf(Throwable failure) {
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
-            if (cause instanceof ConnectException) {
-                return "cannot connect"; // the JDK's client gives no reason
-            }
-        }
-        return ErrorMessages.oneLine(failure);
+        return Throwables.getCausalChain(failure).stream().anyMatch(ConnectException.class::isInstance)
+                ? "cannot connect" // the JDK's client gives no reason
+                : ErrorMessages.oneLine(failure);
     }
 
     private static boolean isConnectFailure(Throwable failure) {

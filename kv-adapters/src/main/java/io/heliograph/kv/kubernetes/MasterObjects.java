@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -195,7 +196,7 @@ record MasterObjects(KubernetesSettings settings) {
 
     private static String annotation(ObjectMeta metadata, String name) {
         String text = orEmpty(metadata.getAnnotations()).getOrDefault(name, "");
-        return text.substring(0, Math.min(text.length(), MAX_ANNOTATION));
+        return StringUtils.left(text, MAX_ANNOTATION);
     }
 
     private static boolean hasForeignMetadata(ObjectMeta metadata) {

@@ -1,5 +1,6 @@
 package io.heliograph.raft.net;
 
+import com.google.common.base.Throwables;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.NotSslRecordException;
 import java.io.IOException;
@@ -37,7 +38,7 @@ final class PeerErrors {
 
     /** One line that describes the error. */
     static String message(Throwable cause) {
-        for (Throwable at = cause; at != null; at = at.getCause()) {
+        for (Throwable at : Throwables.getCausalChain(cause)) {
             String known = known(at);
             if (known != null) {
                 return known;

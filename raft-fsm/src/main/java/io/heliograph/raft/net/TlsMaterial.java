@@ -1,5 +1,6 @@
 package io.heliograph.raft.net;
 
+import com.google.common.base.Throwables;
 import io.heliograph.kv.Pem;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.TlsFiles;
@@ -133,13 +134,11 @@ public final class TlsMaterial {
             trust.checkClientTrusted(path, "UNKNOWN");
             return chain;
         } catch (GeneralSecurityException e) {
-            for (Throwable at = e; at != null; at = at.getCause()) {
-                if (PeerErrors.isUntrusted(at)) {
+            if (Throwables.getCausalChain(e).stream().anyMatch(PeerErrors::isUntrusted)) {
                     throw new IOException(
                             files.certificate() + " is not signed by a CA in " + files.ca()
                                     + "; add missing intermediate certificates to " + files.certificate(),
                             e);
-                }
             }
             throw new IOException(
                     files.certificate() + " would be rejected by other nodes: " + PeerErrors.message(e)

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.node;
 
+import com.google.common.base.Throwables;
 import io.heliograph.raft.CorruptLogException;
 import io.heliograph.raft.FailStop;
 import io.heliograph.raft.NotBootstrappedException;
@@ -40,7 +41,7 @@ public final class StartupException extends Exception {
             return known;
         }
         // before the other cases, whose advice is to replace the data
-        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+        for (Throwable cause : Throwables.getCausalChain(failure)) {
             if (cause instanceof AccessDeniedException denied) {
                 return accessDenied(denied, dataDir);
             }

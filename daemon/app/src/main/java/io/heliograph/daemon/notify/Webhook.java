@@ -39,6 +39,7 @@ import okhttp3.Protocol;
 import okhttp3.Request;
 import okhttp3.RequestBody;
 import okhttp3.Response;
+import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -283,7 +284,7 @@ final class Webhook implements Receiver {
                         .put("dedup_key", "heliograph/" + (event.has("cluster") ? "" : subjectType + "/") + subject);
                 if (!isResolved) {
                     body.putObject("payload")
-                            .put("summary", text.substring(0, Math.min(text.length(), MAX_SUMMARY)))
+                            .put("summary", StringUtils.left(text, MAX_SUMMARY))
                             .put("source", subject)
                             .put("severity", severity);
                     if (!link.isEmpty()) {

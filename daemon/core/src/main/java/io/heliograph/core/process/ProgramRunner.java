@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -233,7 +234,7 @@ public final class ProgramRunner implements AutoCloseable {
         try {
             String text = new String(tail(output, TAIL_BYTES), StandardCharsets.UTF_8).strip();
             String line = text.substring(text.lastIndexOf('\n') + 1);
-            return line.isEmpty() ? "" : ": " + SafeText.line(line.substring(0, Math.min(line.length(), MAX_LINE)));
+            return line.isEmpty() ? "" : ": " + SafeText.line(StringUtils.left(line, MAX_LINE));
         } catch (IOException e) {
             return "; its output is unreadable: " + e.getMessage();
         }

@@ -9,6 +9,7 @@ import java.util.StringJoiner;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.commons.lang3.StringUtils;
 
 /**
  * The checks of {@link Prerequisite} for filters. In {@link ServerStatus#settings}, a filter has the name of its status
@@ -120,6 +121,6 @@ public final class Filters {
     }
 
     private static String truncated(String value) {
-        return value.substring(0, Math.min(value.length(), MAX_LENGTH));
+        return StringUtils.left(value, MAX_LENGTH);
     }
 }

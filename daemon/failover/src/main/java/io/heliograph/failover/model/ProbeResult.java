@@ -6,6 +6,7 @@ import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.format.LocalOnly;
 import io.heliograph.net.HostPort;
 import java.util.Objects;
+import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -93,7 +94,7 @@ public record ProbeResult(
                     case OK, ERROR -> State.FAILED;
                 };
         String note = outcome.message();
-        return without(state, note.substring(0, Math.min(note.length(), MAX_NOTE)));
+        return without(state, StringUtils.left(note, MAX_NOTE));
     }
 
     /** The probe that has led to this result. */

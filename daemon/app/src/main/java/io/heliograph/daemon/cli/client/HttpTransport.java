@@ -1,5 +1,6 @@
 package io.heliograph.daemon.cli.client;
 
+import com.google.common.base.Throwables;
 import io.heliograph.core.text.SafeText;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.net.DirectSocketFactory;
@@ -241,11 +242,7 @@ final class HttpTransport {
         if (e instanceof InterruptedIOException) {
             return "timeout";
         }
-        Throwable deepest = e;
-        while (deepest.getCause() != null) {
-            deepest = deepest.getCause();
-        }
         // the message for a wrong host name has several lines, and the last one lists the certificate's names
-        return String.valueOf(deepest.getMessage()).replaceAll("\\s+", " ");
+        return String.valueOf(Throwables.getRootCause(e).getMessage()).replaceAll("\\s+", " ");
     }
 }

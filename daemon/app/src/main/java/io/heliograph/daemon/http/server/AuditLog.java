@@ -71,11 +71,9 @@ public final class AuditLog {
 
     private static String reason(Request request) {
         String encoded = Objects.requireNonNullElse(request.getHeaders().get(REASON), "");
-        try {
-            return printable(URLDecoder.decode(encoded.replace("+", "%2B"), StandardCharsets.UTF_8));
-        } catch (IllegalArgumentException e) {
-            return printable(encoded); // as typed, with a literal percent sign
-        }
+        // a plus, and a percent sign that begins no escape, stand for themselves
+        String strict = encoded.replaceAll("%(?!\\p{XDigit}{2})", "%25").replace("+", "%2B");
+        return printable(URLDecoder.decode(strict, StandardCharsets.UTF_8));
     }
 
     /** Logs a change requested by a signal. The kernel does not tell who sent it. */

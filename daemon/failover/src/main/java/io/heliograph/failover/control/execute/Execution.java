@@ -40,6 +40,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.event.Level;
 
@@ -333,7 +334,7 @@ public final class Execution {
                 .filter(step -> !step.text().equals(fencing))
                 .toList();
         all.addAll(added);
-        String reason = publish.reason().substring(0, Math.min(publish.reason().length(), Step.MAX_REASON));
+        String reason = StringUtils.left(publish.reason(), Step.MAX_REASON);
         Command.SetMaster master = new Command.SetMaster(
                 alias,
                 round.cluster().prefix(),

@@ -14,6 +14,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.apache.commons.lang3.StringUtils;
 
 /**
  * The queries for the {@link Schemas} and {@link Tables} of a server. {@code information_schema} silently omits what
@@ -85,7 +86,7 @@ final class CatalogQueries {
                     HexFormat.of().formatHex(last.getBytes(StandardCharsets.UTF_8)), SCHEMAS_PER_PAGE));
             for (Map<String, String> row : rows.subList(0, Math.min(rows.size(), SCHEMAS_PER_PAGE))) {
                 String name = row.getOrDefault("name", "");
-                last = name.substring(0, Math.min(name.length(), Schemas.MAX_NAME_LENGTH));
+                last = StringUtils.left(name, Schemas.MAX_NAME_LENGTH);
                 if (!SYSTEM_SCHEMAS.contains(last)
                         && !last.startsWith(DIRECTORY_PREFIX)
                         && !last.equals("lost+found")) {

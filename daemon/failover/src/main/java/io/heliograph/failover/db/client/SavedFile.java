@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.commons.lang3.StringUtils;
 
 /**
  * A new file for saved transactions, usually on the volume of the Raft log. All files of its directory together leave
@@ -98,7 +99,7 @@ public final class SavedFile implements AutoCloseable {
      */
     public Path keep(String label) throws IOException {
         channel.force(true);
-        String prefix = label.substring(0, Math.min(label.length(), 200)).replaceAll("[^A-Za-z0-9._-]", "_");
+        String prefix = StringUtils.left(label, 200).replaceAll("[^A-Za-z0-9._-]", "_");
         Path file = Files.createTempFile(directory, prefix + "-", ".binlog");
         Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
         for (Path each : List.of(directory, directory.resolve(".."))) { // the directory can be new, too

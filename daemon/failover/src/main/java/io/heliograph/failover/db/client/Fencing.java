@@ -99,7 +99,9 @@ final class Fencing {
                             admin
                                     .run("select id as id, concat(user, '@', host) as client, time as seconds"
                                             + " from information_schema.processlist where command = 'Query' and time >= 1"
-                                            + " and state not like 'Waiting for%' and state <> 'User lock' and user <> 'system user'"
+                                            + " and state not like 'Waiting for%' and user <> 'system user'"
+                                            // another node's commit watch waits for its turn
+                                            + " and not (state = 'User lock' and " + WaitingCommits.IS_OWN_USER + ")"
                                             + " and id <> connection_id() order by time desc limit 1")
                                     .stream()
                                     .map(row -> "connection " + shown(row, "id") + " (" + shown(row, "client")

@@ -350,6 +350,9 @@ public final class SimServer {
     /** How many transactions it has lost from its binary log in crashes. */
     public int lostCommits;
 
+    /** Whether it has ever started with the id of another server. */
+    public boolean hasTakenDuplicateId;
+
     /** How many transactions it has discarded with its relay log while its source was down. */
     public int discardedWithoutSource;
 
@@ -650,6 +653,11 @@ public final class SimServer {
     /** Whether the transaction is in its binary log. */
     public boolean has(Transaction transaction) {
         return transaction.id() == Transaction.NO_DATA || data.get(transaction.id());
+    }
+
+    /** Whether it has the GTID of this transaction, or would issue it. That GTID then does not show its absence. */
+    public boolean claimsGtidOf(Transaction transaction) {
+        return transaction.origin() == idIndex || transaction.number() <= logged[transaction.origin()];
     }
 
     /** Whether it has a transaction that the master lacks, or has passed over one that the master has. */
@@ -1082,7 +1090,7 @@ public final class SimServer {
         kill();
         hasPartialFiles = false;
         Arrays.fill(unlisted, 0);
-        idIndex = backup.id();
+        setId(backup.id());
         starts = backup.starts();
         timeline = backup.timeline();
         systemId = backup.systemId();
@@ -1515,7 +1523,12 @@ public final class SimServer {
     /** @param id as in {@link Backup} */
     public void restartWithId(int id) {
         restart(true);
+        setId(id);
+    }
+
+    private void setId(int id) {
         idIndex = id;
+        hasTakenDuplicateId |= hasTwin();
     }
 
     /** All servers start in the same second, unless this is called before the first probe. */
@@ -1772,7 +1785,7 @@ public final class SimServer {
     }
 
     /** Whether another server has the same id. */
-    public boolean hasTwin() {
+    private boolean hasTwin() {
         return servers.all().stream()
                 .anyMatch(other -> other != this && other.id().equals(id()));
     }

@@ -20,6 +20,10 @@ import java.util.stream.Collectors;
  * Checks that a reported loss is never below the real one (S2). It compares each failover's report with all
  * acknowledged writes of the old master that the new one lacks, whether any node could see them or not, and also those
  * after the promotion.
+ *
+ * <p>GTIDs can lie after a duplicate id, a crash without durable commits, or a forced failover. The outcome must still
+ * not be that nothing is lost. But a count need only include the writes that the old master's GTIDs reveal, and a
+ * period is checked only if the failover was not forced, and GTIDs hide no lost write.
  */
 public final class Losses {
 
@@ -60,8 +64,10 @@ public final class Losses {
                         || sim.safety.isUnforeseeable(lost),
                 "S2: " + lost.size() + " writes are lost, and the outcome is that none is");
         Matcher total = TOTAL.matcher(failover.report());
+        boolean mayGtidsLie = reparent.kind() == Reparent.Kind.FORCED_FAILOVER
+                || lost.stream().anyMatch(sim.master()::claimsGtidOf);
         sim.check(
-                !total.find() || lostMillis(old) <= 1_000 * Long.parseLong(total.group(1)),
+                mayGtidsLie || !total.find() || lostMillis(old) <= 1_000 * Long.parseLong(total.group(1)),
                 "S2: the writes of " + lostMillis(old) + " ms are lost, and the timeline says: " + failover.report());
     }
 
@@ -87,15 +93,18 @@ public final class Losses {
         SimServer old = sim.servers.get(change.from());
         Failover failover = failovers.get(old);
         if (failover != null && failover.reparent.id() < change.revision().index()) {
-            long lost = failover.lost.stream()
+            List<SimServer.Transaction> lost = failover.lost.stream()
                     .filter(each -> !sim.master().has(each) && (record.loss().isExact() || old.has(each)))
+                    .toList();
+            long evident = lost.stream()
+                    .filter(each -> old.has(each) && !sim.master().claimsGtidOf(each))
                     .count();
             sim.check(
-                    record.loss().count() >= lost,
-                    "S2: " + old + " had " + lost + " lost writes, and the history says " + record.loss());
+                    record.loss().count() >= evident,
+                    "S2: " + old + " shows " + evident + " lost writes, and the history says " + record.loss());
             sim.check(
-                    lost == 0 || !(change.outcome() instanceof LossOutcome.Kept),
-                    "S2: " + old + " had " + lost + " lost writes, and the outcome is that none is lost");
+                    lost.isEmpty() || !(change.outcome() instanceof LossOutcome.Kept),
+                    "S2: " + old + " had " + lost.size() + " lost writes, and the outcome is that none is lost");
         }
         sim.check(
                 !(change.outcome() instanceof LossOutcome.Kept) || !sim.safety.findings.hasLostCommits(old),

@@ -16,7 +16,6 @@ import io.heliograph.failover.sim.SimServer;
 import io.heliograph.failover.sim.SimServers;
 import io.heliograph.failover.sim.Simulation;
 import io.heliograph.fsm.RegisteredCluster;
-import io.heliograph.fsm.Tenure;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -84,9 +83,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Binary logs that were purged less than {@link #PURGE_NOTICE_MILLIS} before a repointing may go unnoticed.
  *   <li>A {@code STOP REPLICA} that overlaps with the leader's restart of the receiver may be undone. So may a
  *       {@code START REPLICA} that overlaps with a repointing; that replica must have a condition.
- *   <li>A server with the master's data may be recorded as diverged if it shares its id with another server, or had the
- *       master's id when the leader last read it. So may a server with suspect GTIDs, or one that has skipped its
- *       source's transactions because of a duplicate id. So may all replicas of a master with its predecessor's id.
+ *   <li>A server with the master's data may be recorded as diverged after a duplicate id, if it has suspect GTIDs, or
+ *       if it lacks transactions of its own.
  *   <li>A rebuilt server is recorded as diverged if its donor diverges before the rebuilt server has restarted.
  * </ol>
  */
@@ -749,16 +747,11 @@ public final class Safety {
                 "S2: the final master " + sim.master() + " lacks acknowledged writes");
     }
 
-    /**
-     * A diverged verdict is permanent, so a comparison must never give one to a server that has the master's data.
-     * GTIDs prove nothing about a server that shares its id, or had the master's id when the leader last read it.
-     */
+    /** A diverged verdict is permanent, so a comparison must never give one to a server that has the master's data. */
     private void checkNewVerdicts(RoleState proposed) {
-        Tenure.FormerMaster former = sim.cluster().formerMaster();
-        ServerState ofFormer =
-                former == null ? ServerState.INITIAL : sim.cluster().roles().of(former.address());
-        boolean hasIdOfPredecessor = ofFormer.isUnchecked()
-                && ofFormer.identity().id().equals(sim.master().id());
+        if (sim.servers.all().stream().anyMatch(each -> each.hasTakenDuplicateId)) {
+            return;
+        }
         for (SimServer each : sim.servers.all()) {
             SimServer source = each.source();
             ServerState earlier = sim.cluster().roles().of(each.address());
@@ -772,10 +765,7 @@ public final class Safety {
                             || each.hasFlushedPrivileges
                             || each.lacksOwnTransactionsOf(sim.master())
                             || (source != null && each.lacksOwnTransactionsOf(source))
-                            || earlier.identity().id().equals(sim.master().id())
-                            || hasIdOfPredecessor
-                            || hasDivergedDonor(earlier)
-                            || each.hasTwin(),
+                            || hasDivergedDonor(earlier),
                     "S6: " + each + " is recorded as diverged, but has the data of " + sim.master());
         }
     }

@@ -646,18 +646,9 @@ public final class FailoverPlan {
 
     // ---- the size of the loss
 
-    /**
-     * Whether a candidate can lack writes although its position includes their GTIDs. Every divergence can cause that,
-     * except for the candidate's own errant writes.
-     */
+    /** Whether a candidate can lack writes although its position includes their GTIDs. Only force promotes one. */
     public boolean hasMisleadingGtids(HostPort candidate) {
-        if (!(Divergence.of(cluster, view).verdictOf(candidate) instanceof Verdict.Diverged diverged)) {
-            return false;
-        }
-        GtidSet errant = GtidSet.parse(diverged.gtids());
-        return diverged.hasUnknownData()
-                || diverged.cause() == Verdict.Cause.SKIPPED_TRANSACTIONS
-                || !errant.of(at(candidate).server().id()).contains(errant);
+        return Divergence.of(cluster, view).verdictOf(candidate) instanceof Verdict.Diverged;
     }
 
     /** The status of the server whose transactions the candidate will have when it is promoted. */

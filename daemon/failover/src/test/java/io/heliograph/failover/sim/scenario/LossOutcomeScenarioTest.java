@@ -143,6 +143,21 @@ class LossOutcomeScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_replica_with_errant_writes_is_forced_then_the_loss_has_no_size() {
+        start(Setup.asynchronous(MYSQL, 2));
+        sim.applications.isIdle = true;
+        db2.writeAsAdmin(transaction -> {});
+        sim.run(10_000);
+        db1.kill();
+        sim.run(3_000);
+
+        heliograph("failover orders --candidate db2:3306 --force");
+        sim.expect("db2 accepts writes", 12_000, db2::isWritable);
+
+        assertThat(change().outcome()).isEqualTo(new LossOutcome.Unknown(LossOutcome.Cause.MISLEADING_GTIDS));
+    }
+
+    @Test
     void when_an_idle_asynchronous_master_thaws_without_further_commits_then_the_outcome_becomes_known() {
         start(Setup.asynchronous(MARIADB, 3));
         sim.applications.isIdle = true;

@@ -51,9 +51,7 @@ public final class LossMeasurement {
                 .filter(old -> !(cluster.roles().of(old).noLossProof() instanceof NoLossProof.UntilFenced))
                 .flatMap(old -> failoverFrom(old, cluster, history).stream())
                 .filter(failover -> isNewerThan(failover, cluster, view, millis))
-                .flatMap(failover ->
-                        measure(failover, cluster, view.get(failover.from()).server(), master.server(), probes, millis)
-                                .stream())
+                .flatMap(failover -> measure(failover, cluster, view, probes, millis).stream())
                 .findFirst()
                 .or(() -> cluster.servers().stream()
                         .flatMap(server -> oldMastersOf(server, cluster.roles().of(server)).stream()
@@ -179,31 +177,27 @@ public final class LossMeasurement {
     }
 
     private static Optional<Command.RecordLoss> measure(
-            MasterChange failover,
-            RegisteredCluster cluster,
-            ServerStatus old,
-            ServerStatus master,
-            ClusterView probes,
-            long millis) {
+            MasterChange failover, RegisteredCluster cluster, ClusterView view, ClusterView probes, long millis) {
+        HostPort published = cluster.master().address();
+        ServerStatus old = view.get(failover.from()).server();
+        ServerStatus master = view.get(published).server();
         // a master with the same id reuses the GTIDs of the lost transactions
         boolean hasSharedId = old.id().equals(master.id())
                 || (cluster.roles().of(failover.from()).verdict() instanceof Verdict.Diverged diverged
                         && diverged.cause() == Verdict.Cause.DUPLICATE_ID);
         if (hasSharedId
                 || Replicas.hasChangedIdentity(
-                        cluster,
-                        failover.from(),
-                        Map.of(failover.from(), old, cluster.master().address(), master))) {
+                        cluster, failover.from(), Map.of(failover.from(), old, published, master))) {
             return Optional.empty();
         }
         Optional<KnownServer> beforeFailover = Replicas.known(cluster, failover.from());
         GtidSet errant = old.certainPartOf(Divergence.suspectOn(cluster.roles().of(failover.from()), old));
         // the master has these GTIDs for other transactions, or is about to issue them again
         GtidSet reused = errant.intersection(master.executed()).union(errant.of(master.id()));
-        GtidSet lost = old.lostComparedTo(
-                        master,
-                        GtidSet.parse(beforeFailover.map(KnownServer::position).orElse("")))
-                .union(reused);
+        GtidSet missing = old.lostComparedTo(
+                master, GtidSet.parse(beforeFailover.map(KnownServer::position).orElse("")));
+        GtidSet fromBackup = Divergence.against(published, cluster, view).acceptedButUnlisted(missing);
+        GtidSet lost = missing.subtract(fromBackup).union(reused);
         MeasuredLoss recorded = failover.loss();
         if (recorded != null && recorded.count() >= lost.size()) {
             return asPossiblyAcknowledged(recorded, millis)

@@ -67,20 +67,23 @@ public final class Verdicts {
             }
             next = divergence.hasRecordedId(server) ? next : withId(next, server, divergence);
         }
-        next = withIdsOfUnreachable(next);
+        next = withIdsOfUncompared(next);
         return withResumedMaster(hasMasterReusedId ? withDuplicateIdOnReplicas(next) : next, master, millis);
     }
 
     /**
-     * Updates the accepted GTIDs of the unchecked servers that cannot be compared now. After a promotion by another
-     * tool, those of the old master are out of date. A server with the master's id is left out, because its accepted
-     * GTIDs would change with every write.
+     * Updates the accepted GTIDs of the servers that no comparison will make consistent now. After a promotion by
+     * another tool, those of the old master, and of any server with its id, are out of date. A server with the master's
+     * id is left out, because its accepted GTIDs would change with every write.
      */
-    private RoleState withIdsOfUnreachable(RoleState state) {
+    private RoleState withIdsOfUncompared(RoleState state) {
         RoleState next = state;
-        for (HostPort server : cluster.roles().all(ServerState::isUnchecked)) {
-            String id = cluster.roles().of(server).identity().id();
-            if (!view.isReachable(server) && !id.isEmpty() && !id.equals(divergence.idOf(master))) {
+        for (HostPort server : view.servers().keySet()) {
+            ServerState recorded = cluster.roles().of(server);
+            String id = recorded.identity().id();
+            boolean isUncompared = recorded.verdict().hasUnknownData()
+                    || (recorded.isUnchecked() && !view.isReachable(server));
+            if (isUncompared && !id.isEmpty() && !id.equals(divergence.idOf(master))) {
                 next = withId(next, server, divergence);
             }
         }
@@ -250,14 +253,11 @@ public final class Verdicts {
                                 .allTransactions()
                                 .unusedBy(divergence.idOf(old)));
         // Only a forced failover promotes a diverged server. Elsewhere, its errant GTIDs stand for other transactions.
-        // It will also reuse the GTIDs of any transactions of its own that it has lost.
+        // Whatever its verdict, a candidate will reuse the GTIDs of any transactions of its own that it has lost.
         ServerState promoted = cluster.roles().of(candidate);
         ServerStatus status = view.get(candidate).server();
-        GtidSet ambiguous = promoted.isDiverged()
-                ? Divergence.suspectOn(promoted, status)
-                        .union(status.ownMissingFrom(
-                                GtidSet.parse(promoted.identity().acceptedGtids())))
-                : GtidSet.NONE;
+        GtidSet ambiguous = status.ownMissingFrom(GtidSet.parse(promoted.identity().acceptedGtids()))
+                .union(promoted.isDiverged() ? Divergence.suspectOn(promoted, status) : GtidSet.NONE);
         RoleState next = withIds(state, view, divergence);
         for (HostPort server : view.servers().keySet()) {
             if (!server.equals(candidate)) {

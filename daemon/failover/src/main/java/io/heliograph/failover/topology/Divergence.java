@@ -308,7 +308,12 @@ public final class Divergence {
      * lists. A MariaDB master that was restored from a backup lists nothing before the backup's position.
      */
     public GtidSet acceptedButUnlisted(HostPort server) {
-        GtidSet unlisted = view.get(server).server().retrieved().subtract(masterStatus.executed());
+        return acceptedButUnlisted(view.get(server).server().retrieved());
+    }
+
+    /** As {@link #acceptedButUnlisted(HostPort)}, for the given transactions. */
+    public GtidSet acceptedButUnlisted(GtidSet transactions) {
+        GtidSet unlisted = transactions.subtract(masterStatus.executed());
         GtidSet olderThanHistory = unlisted.subtract(masterStatus.missingFromHistory(unlisted));
         return olderThanHistory.isEmpty()
                 ? olderThanHistory

@@ -2,6 +2,7 @@ package io.heliograph.failover.sim.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.command.failover.LossOutcome;
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
@@ -401,6 +402,32 @@ class DurabilityScenarioTest extends Scenario {
         assertThat(reused.size()).isPositive();
         assertThat(GtidSet.parse(stateOf(db1).verdict().gtids()).contains(reused))
                 .isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_an_unchecked_server_that_lost_commits_is_forced_then_their_holder_returns_diverged_and_they_count(
+            String version) {
+        start(Setup.semiSync(version, 2));
+        stopFlushing(db1);
+        db1.kill();
+        sim.expect("db2 accepts writes", 12_000, db2::isWritable);
+        db2.kill(); // before any probe has seen it writable
+        db1.truncate(10);
+        db1.restart(false);
+        sim.run(8_000);
+        assertThat(stateOf(db1).isUnchecked()).isTrue();
+        heliograph("failover orders --candidate db1:3306 --force");
+        expectMaster(db1, 20_000);
+        sim.expect("db1 has reused the GTIDs", 10_000, () -> db2.transactions().stream()
+                .allMatch(each -> each.number() <= db1.transactions().size()));
+
+        db2.restart(true);
+        sim.run(10_000);
+
+        assertThat(stateOf(db2).isDiverged()).isTrue();
+        assertThat(sim.log.state().history().all()).last().satisfies(failover -> assertThat(failover.outcome())
+                .isEqualTo(new LossOutcome.Lost(db2.missingOn(db1).size())));
     }
 
     @Test

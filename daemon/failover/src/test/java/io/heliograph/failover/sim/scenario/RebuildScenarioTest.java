@@ -662,6 +662,38 @@ class RebuildScenarioTest extends Scenario {
         assertThat(sim.erasures.count()).isEqualTo(3);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void when_the_first_master_had_a_twin_and_a_copy_is_promoted_later_then_the_strict_cluster_accepts_writes(
+            boolean isTwinDead) {
+        start(Setup.semiSync(MARIADB, 5).strict().rebuild());
+        sim.rebuilds.listsHistory = false;
+        last.restartWithIdOf(db1);
+        sim.run(3_000);
+        sim.operator.pause(null, 8_000);
+        db1.kill();
+        sim.run(500);
+        sim.operator.promoteByHand(sim.db(4), true);
+        if (isTwinDead) {
+            last.kill();
+        }
+        expectMaster(sim.db(4));
+        sim.run(10_000);
+        rebuild(db2);
+        expect(db2, Phase.COMPLETED);
+        db1.restart(true);
+        sim.operator.prefer(db2);
+        sim.run(10_000);
+        assertThat(ready().candidate()).isEqualTo(db2.address());
+
+        sim.db(4).powerOff();
+
+        expectMaster(db2);
+        assertThat(List.of(db1, sim.db(3))).noneMatch(each -> stateOf(each).isDiverged());
+        sim.run(5_000);
+        assertThat(sim.status().has(Condition.LOST_WRITES)).isFalse();
+    }
+
     /** A MariaDB copy does not list the transactions of earlier masters, so the Raft log must. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})

@@ -58,40 +58,19 @@ public record MasterChange(
     }
 
     MasterChange with(List<Step> steps) {
-        return new MasterChange(
-                alias,
-                kind,
-                from,
-                to,
-                reason,
-                revision,
-                decidedAt,
-                by,
-                steps,
-                loss,
-                lossRevision,
-                outcomeAtPromotionOrNull);
+        return with(steps, loss, lossRevision, outcomeAtPromotionOrNull);
     }
 
     MasterChange with(MeasuredLoss measured, Revision recorded) {
-        return new MasterChange(
-                alias,
-                kind,
-                from,
-                to,
-                reason,
-                revision,
-                decidedAt,
-                by,
-                timeline,
-                measured,
-                recorded.value(),
-                outcomeAtPromotionOrNull);
+        return with(timeline, measured, recorded.value(), outcomeAtPromotionOrNull);
     }
 
     MasterChange with(LossOutcome outcome) {
-        return new MasterChange(
-                alias, kind, from, to, reason, revision, decidedAt, by, timeline, loss, lossRevision, outcome);
+        return with(timeline, loss, lossRevision, outcome);
+    }
+
+    private MasterChange with(List<Step> steps, @Nullable MeasuredLoss measured, long at, @Nullable LossOutcome outcome) {
+        return new MasterChange(alias, kind, from, to, reason, revision, decidedAt, by, steps, measured, at, outcome);
     }
 
     /** How the master was changed. */

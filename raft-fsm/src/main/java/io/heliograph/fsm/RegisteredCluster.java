@@ -171,100 +171,30 @@ public record RegisteredCluster(
     }
 
     RegisteredCluster withWithdrawn(boolean next) {
-        return new RegisteredCluster(
-                alias,
-                name,
-                prefix,
-                master,
-                revision,
-                generation,
-                monitoringOrNull,
-                policyOrNull,
-                reparentOrNull,
-                restrictions,
-                next,
-                tenure);
+        return with(generation, next, tenure);
     }
 
     RegisteredCluster withGeneration(long next) {
-        return new RegisteredCluster(
-                alias,
-                name,
-                prefix,
-                master,
-                revision,
-                next,
-                monitoringOrNull,
-                policyOrNull,
-                reparentOrNull,
-                restrictions,
-                isWithdrawn,
-                tenure);
+        return with(next, isWithdrawn, tenure);
     }
 
     /** Null also drops the policy, the last reparent and all pauses; a cooldown stays. */
     public RegisteredCluster withMonitoring(@Nullable Monitoring next) {
-        return new RegisteredCluster(
-                alias,
-                name,
-                prefix,
-                master,
-                revision,
-                generation,
-                next,
-                next == null ? null : policyOrNull,
-                next == null ? null : reparentOrNull,
-                next == null ? restrictions.withoutPauses() : restrictions,
-                isWithdrawn,
-                tenure);
+        return next == null
+                ? with(null, null, null, restrictions.withoutPauses())
+                : with(next, policyOrNull, reparentOrNull, restrictions);
     }
 
     public RegisteredCluster withPolicy(FailoverPolicy next) {
-        return new RegisteredCluster(
-                alias,
-                name,
-                prefix,
-                master,
-                revision,
-                generation,
-                monitoringOrNull,
-                next,
-                reparentOrNull,
-                restrictions,
-                isWithdrawn,
-                tenure);
+        return with(monitoringOrNull, next, reparentOrNull, restrictions);
     }
 
     RegisteredCluster withReparent(@Nullable Reparent next) {
-        return new RegisteredCluster(
-                alias,
-                name,
-                prefix,
-                master,
-                revision,
-                generation,
-                monitoringOrNull,
-                policyOrNull,
-                next,
-                restrictions,
-                isWithdrawn,
-                tenure);
+        return with(monitoringOrNull, policyOrNull, next, restrictions);
     }
 
     RegisteredCluster withRestrictions(FailoverRestrictions next) {
-        return new RegisteredCluster(
-                alias,
-                name,
-                prefix,
-                master,
-                revision,
-                generation,
-                monitoringOrNull,
-                policyOrNull,
-                reparentOrNull,
-                next,
-                isWithdrawn,
-                tenure);
+        return with(monitoringOrNull, policyOrNull, reparentOrNull, next);
     }
 
     RegisteredCluster withRejectedPublish(Tenure.@Nullable RejectedPublish next) {
@@ -272,18 +202,20 @@ public record RegisteredCluster(
     }
 
     RegisteredCluster withTenure(Tenure next) {
+        return with(generation, isWithdrawn, next);
+    }
+
+    private RegisteredCluster with(long generation, boolean isWithdrawn, Tenure tenure) {
         return new RegisteredCluster(
-                alias,
-                name,
-                prefix,
-                master,
-                revision,
-                generation,
-                monitoringOrNull,
-                policyOrNull,
-                reparentOrNull,
-                restrictions,
-                isWithdrawn,
-                next);
+                alias, name, prefix, master, revision, generation, monitoringOrNull, policyOrNull, reparentOrNull, restrictions, isWithdrawn, tenure);
+    }
+
+    private RegisteredCluster with(
+            @Nullable Monitoring monitoring,
+            @Nullable FailoverPolicy policy,
+            @Nullable Reparent reparent,
+            FailoverRestrictions restrictions) {
+        return new RegisteredCluster(
+                alias, name, prefix, master, revision, generation, monitoring, policy, reparent, restrictions, isWithdrawn, tenure);
     }
 }

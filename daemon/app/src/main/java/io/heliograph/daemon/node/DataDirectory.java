@@ -131,18 +131,11 @@ public final class DataDirectory implements AutoCloseable {
                 || found.path("id").asText().isEmpty()) {
             throw corrupted(identity, "cluster, id or format is missing");
         }
-        if (format < FORMAT) {
+        if (format != FORMAT) {
             throw new StartupException(
                     FailStop.UNSUPPORTED_FORMAT,
-                    "data directory " + identity.getParent()
-                            + " is from a development build before 0.1.0, which this version"
-                            + " cannot read; nothing was changed. Move it away and create a new group (docs/how-to/upgrading.md)");
-        }
-        if (format > FORMAT) {
-            throw new StartupException(
-                    FailStop.UNSUPPORTED_FORMAT,
-                    identity + ": format " + format + " is newer than " + FORMAT
-                            + ", the newest that this version of heliograph supports; run the newer version");
+                    identity + ": format " + format + " is not supported, only " + FORMAT
+                            + "; use the version of heliograph that wrote it");
         }
     }
 

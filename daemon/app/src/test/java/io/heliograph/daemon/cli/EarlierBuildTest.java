@@ -72,9 +72,9 @@ class EarlierBuildTest {
         Files.writeString(data.resolve("node.json"), "{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":3}");
         Map<Path, String> before = files();
 
-        Run.of("bootstrap", "--config", configuration).expectFailure(13, data.toString(), "development build");
-        restore("--survivor").expectFailure(13, data.toString(), "development build");
-        restore("--snapshot=" + snapshot).expectFailure(13, data.toString(), "development build");
+        Run.of("bootstrap", "--config", configuration).expectFailure(13, data.toString(), "the version of heliograph that wrote it");
+        restore("--survivor").expectFailure(13, data.toString(), "the version of heliograph that wrote it");
+        restore("--snapshot=" + snapshot).expectFailure(13, data.toString(), "the version of heliograph that wrote it");
 
         assertThat(files()).isEqualTo(before);
     }
@@ -90,8 +90,8 @@ class EarlierBuildTest {
                         .putInt(Integer.BYTES, version)
                         .array());
 
-        Run.of("snapshot", "inspect", snapshot, "--group", "orders").expectFailure(1, "development build");
-        restore("--snapshot=" + snapshot).expectFailure(1, "development build");
+        Run.of("snapshot", "inspect", snapshot, "--group", "orders").expectFailure(1, "the version of heliograph that wrote it");
+        restore("--snapshot=" + snapshot).expectFailure(1, "the version of heliograph that wrote it");
 
         assertThat(directory.resolve("data/raft")).doesNotExist();
     }

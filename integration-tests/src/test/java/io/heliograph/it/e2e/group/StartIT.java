@@ -199,7 +199,7 @@ class StartIT {
             String earlier = "{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":3}";
             Files.writeString(identity, earlier);
 
-            assertThat(startError(node, 13)).contains(node.dataDir().toString(), "development build");
+            assertThat(startError(node, 13)).contains(node.dataDir().toString(), "is not supported");
             assertThat(node.dataDir().toFile().list()).containsExactly("node.json");
             assertThat(identity).hasContent(earlier);
         }

@@ -52,11 +52,6 @@ public record SnapshotEnvelope(LogPosition position, MemberList members, Bytes a
             throw new IOException("this is not a snapshot: it does not start with HGRS");
         }
         int version = in.getInt();
-        if (version > 0 && version < VERSION) {
-            throw new IOException(
-                    "the snapshot is from a development build before 0.1.0, which this version cannot read;"
-                            + " create a new group and register the clusters again (docs/how-to/upgrading.md)");
-        }
         if (version != VERSION) {
             throw new IOException("the snapshot has version " + version + ", supported is " + VERSION
                     + "; use the version of heliograph that wrote it");

@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Adds what the simulated servers do not model: privileges, the texts of errors, and the defaults of a session. */
 abstract class RealOperationContract extends OperationContract {
@@ -259,20 +261,31 @@ abstract class RealOperationContract extends OperationContract {
         }
     }
 
-    @Test
-    void when_a_master_refuses_a_replica_that_is_ahead_then_the_error_outlasts_the_reuse_of_those_gtids() {
+    @ParameterizedTest
+    @ValueSource(strings = {"en_US", "de_DE", "es_ES"})
+    void when_a_master_refuses_a_replica_that_is_ahead_then_the_error_outlasts_the_reuse_of_those_gtids(String locale) {
         commit(1);
         awaitReplicated(1, 2);
         succeed(2, new Operation.StopReceiver(false));
         real().run(1, real().resetBinaryLogs());
         commit(1);
 
-        succeed(2, new Operation.StartReceiver());
-        servers.eventually(() -> assertThat(source(2).isPositionRefused()).isTrue());
+        setLanguage(locale);
+        try {
+            succeed(2, new Operation.StartReceiver());
+            servers.eventually(() -> assertThat(source(2).isPositionRefused()).isTrue());
+        } finally {
+            setLanguage("en_US");
+        }
         while (!executed(1).contains(executed(2))) {
             commit(1);
         }
 
         assertThat(source(2).wasAheadOfSource()).as(source(2).error()).isTrue();
+    }
+
+    private void setLanguage(String locale) {
+        real().run(1, "set global lc_messages = " + locale);
+        real().run(2, "set global lc_messages = " + locale);
     }
 }

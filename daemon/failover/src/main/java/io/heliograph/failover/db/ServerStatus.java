@@ -9,7 +9,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.Set;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -181,6 +180,8 @@ public record ServerStatus(
      * @param retrieved the transactions that the receiver has written to the relay log
      * @param error the last error of the receiver or applier, by kind and number, without the server's message; empty
      *     if there is none
+     * @param cause that error for the rules; null if there is none. A node of format level 1 sends only the text: such
+     *     an error justifies no action, and lifts no guard
      */
     public record Source(
             String id,
@@ -192,19 +193,11 @@ public record ServerStatus(
             int lagSeconds,
             GtidSet retrieved,
             String error,
+            @Nullable ReplicationError cause,
             boolean hasApplierError) {
 
-        /** Ends the {@link #error} of a replica that {@link #wasAheadOfSource}. */
-        public static final String AHEAD_OF_SOURCE = ": it had transactions that its source lacked";
-
-        private static final Pattern NETWORK_ERROR =
-                Pattern.compile("Can't connect|Lost connection|Unknown server host|Too many connections");
-        private static final Pattern MYSQL_LAST_ATTEMPT = Pattern.compile("attempt (\\d+)/\\1\\b");
-        private static final Pattern MARIADB_RETRIES =
-                Pattern.compile("retry-time: (\\d{1,9}) +maximum-retries: (\\d{1,9})");
-
         public static Source of(String id, String host, int port, boolean isReceiving) {
-            return new Source(id, host, port, isReceiving, true, true, -1, GtidSet.NONE, "", false);
+            return new Source(id, host, port, isReceiving, true, true, -1, GtidSet.NONE, "", null, false);
         }
 
         /**
@@ -212,48 +205,44 @@ public record ServerStatus(
          * last network error. So such an error counts only if the retries can have run out within an hour.
          */
         public boolean hasEndedWithError() {
-            return !isStarted
-                    && !error.isEmpty()
-                    && (!NETWORK_ERROR.matcher(error).find() || hasUsedUpRetries(Duration.ofHours(1)));
+            return !isStarted && cause != null && (!cause.isTransient() || hasUsedUpRetries(Duration.ofHours(1)));
         }
 
-        /** Whether the receiver has ended with the source's error 1236, which a MySQL replica reports as 13114. */
+        /** Whether the receiver has ended, because the source cannot send from its position. */
         public boolean isPositionRefused() {
-            return !isStarted && (error.contains("error 1236") || error.contains("error 13114"));
+            return !isStarted && cause != null && ReplicationError.refusesPosition(cause.number());
         }
 
         /**
-         * Whether the source has refused this replica for having GTIDs that the source lacked. The error stays until
-         * the receiver restarts, even if the source issues those GTIDs meanwhile.
+         * Whether the source may have refused this replica for having GTIDs that the source lacked. The error stays
+         * until the receiver restarts, even if the source issues those GTIDs meanwhile.
          */
         public boolean wasAheadOfSource() {
-            return isPositionRefused() && error.endsWith(AHEAD_OF_SOURCE);
+            return !isStarted && (cause == null ? !error.isEmpty() : cause.wasAhead());
         }
 
         /** Whether MariaDB's {@code gtid_strict_mode} has stopped the applier, and the receiver is connected. */
         public boolean isOutOfOrder() {
-            return isStarted && !isApplying && error.contains("(error 1950)");
+            return isStarted && !isApplying && hasError(ReplicationError.GTID_OUT_OF_ORDER);
         }
 
         /** Whether the receiver keeps trying to connect, and the source was full at its last attempt. */
         public boolean awaitsFreeConnection() {
-            return isStarted && !isReceiving && error.contains("Too many connections");
+            return isStarted && !isReceiving && cause != null && cause.isSourceFull();
+        }
+
+        private boolean hasError(int number) {
+            return cause != null && cause.number() == number;
         }
 
         /**
-         * Whether the receiver has ended after its last attempt to connect, and not because its login is wrong. MySQL
-         * numbers the attempts in its error. MariaDB only names its limits, so that the time must tell.
+         * Whether the receiver has ended after its last attempt to connect, and not because its login is wrong.
          *
          * @param triedFor the longest time for which it can have tried to connect
          */
         public boolean hasUsedUpRetries(Duration triedFor) {
-            if (isStarted || error.contains("Access denied")) {
-                return false;
-            }
-            Matcher limits = MARIADB_RETRIES.matcher(error);
-            return limits.find()
-                    ? triedFor.toSeconds() >= Long.parseLong(limits.group(1)) * (Long.parseLong(limits.group(2)) - 1)
-                    : MYSQL_LAST_ATTEMPT.matcher(error).find();
+            Long needed = isStarted || cause == null || cause.isAccessDenied() ? null : cause.retrySeconds();
+            return needed != null && triedFor.toSeconds() >= needed;
         }
     }
 
@@ -307,6 +296,7 @@ public record ServerStatus(
                                 seconds,
                                 each.retrieved,
                                 each.error,
+                                each.cause,
                                 each.hasApplierError))
                         .toList());
     }
@@ -771,7 +761,7 @@ public record ServerStatus(
         return sources.size() == 1
                 && sources.get(0).isStarted()
                 && !sources.get(0).isReceiving()
-                && sources.get(0).error().contains("(error 1045)");
+                && sources.get(0).hasError(ReplicationError.WRONG_LOGIN);
     }
 
     /** Whether it keeps its relay log if its receiver is stopped and started. */

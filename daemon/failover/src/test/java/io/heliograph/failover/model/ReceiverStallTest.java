@@ -54,7 +54,7 @@ class ReceiverStallTest {
     private static ServerStatus replica(int transactions, String received) {
         GtidSet gtids = gtids(transactions);
         List<ServerStatus.Source> sources =
-                List.of(new ServerStatus.Source("1", "db1", 3306, true, true, true, 0, gtids, "", false));
+                List.of(new ServerStatus.Source("1", "db1", 3306, true, true, true, 0, gtids, "", null, false));
         return new ServerStatus(
                 "2",
                 "",

@@ -41,7 +41,7 @@ class CandidatesTest {
 
     private static ProbeResult replica(String id, String transactions, int lagSeconds) {
         Source source =
-                new Source("one", "db1", 3306, true, true, true, lagSeconds, GtidSet.parse(transactions), "", false);
+                new Source("one", "db1", 3306, true, true, true, lagSeconds, GtidSet.parse(transactions), "", null, false);
         return ProbeResult.reachable(false, MASTER, true)
                 .withStatus(
                         ServerStatus.of(id, "b", GtidSet.parse(transactions)).with(false, List.of(source)));
@@ -116,7 +116,7 @@ class CandidatesTest {
 
     @Test
     void when_the_applier_has_stopped_then_it_is_blocked() {
-        Source stopped = new Source("one", "db1", 3306, false, true, false, -1, GtidSet.NONE, "", false);
+        Source stopped = new Source("one", "db1", 3306, false, true, false, -1, GtidSet.NONE, "", null, false);
         expect(
                 at -> ProbeResult.reachable(false, MASTER, false)
                         .withStatus(at.server().with(false, List.of(stopped))),
@@ -127,7 +127,7 @@ class CandidatesTest {
     /** A backup may have stopped it, and it may have the last writes. */
     @Test
     void when_the_master_is_dead_then_a_replica_with_a_stopped_applier_is_eligible() {
-        Source stopped = new Source("one", "db1", 3306, false, true, false, -1, GtidSet.parse(WRITTEN), "", false);
+        Source stopped = new Source("one", "db1", 3306, false, true, false, -1, GtidSet.parse(WRITTEN), "", null, false);
         view.computeIfPresent(REPLICA, (server, at) -> ProbeResult.reachable(false, MASTER, false)
                 .withStatus(at.server().with(false, List.of(stopped))));
         assertThat(evaluate(List.of()).isEligible()).isFalse();

@@ -35,7 +35,7 @@ class RankingTest {
     private static ProbeResult replica(String version, int transactions, int lagSeconds) {
         GtidSet gtids = GtidSet.parse("one:1-" + transactions);
         ServerStatus.Source source =
-                new ServerStatus.Source("one", "db1", 3306, false, true, true, lagSeconds, gtids, "", false);
+                new ServerStatus.Source("one", "db1", 3306, false, true, true, lagSeconds, gtids, "", null, false);
         return ProbeResult.reachable(false, MASTER, false)
                 .withStatus(new ServerStatus(
                         "",

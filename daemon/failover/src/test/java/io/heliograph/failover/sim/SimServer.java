@@ -3,8 +3,10 @@ package io.heliograph.failover.sim;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Measure;
 import io.heliograph.failover.db.MissingPrivileges;
+import io.heliograph.failover.db.ReplicationError;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.db.ServerStatus.BlockedWrites;
+import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -45,7 +47,7 @@ public final class SimServer {
     public static final String NEWER_MYSQL = "8.4.2";
     public static final String POSTGRESQL = "PostgreSQL 16";
 
-    private static final String EQUAL_IDS_ERROR = "Fatal error 1593: master and slave have equal server ids";
+    private static final int EQUAL_IDS_ERROR = 1593;
 
     /** InnoDB flushes its redo log at least this often ({@code innodb_flush_log_at_timeout}). */
     private static final long FLUSH_INTERVAL_MILLIS = 1_000;
@@ -278,8 +280,8 @@ public final class SimServer {
     private long connectMillis;
     private int attempts;
     private int threadStarts;
-    private String receiverError = "";
-    private String applierError = "";
+    private @Nullable ReplicationError receiverError;
+    private @Nullable ReplicationError applierError;
 
     // faults and options
     public final SimConnectionLimit connectionLimit = new SimConnectionLimit();
@@ -730,7 +732,7 @@ public final class SimServer {
         }
         if (!hasRoute || !from.isRunning()) {
             if (receiver == Receiver.CONNECTING && now >= nextConnect) {
-                failToConnect("Can't connect to server on '" + from.address.host() + "'");
+                failToConnect(2003); // CR_CONN_HOST_ERROR
             }
             return;
         }
@@ -762,52 +764,51 @@ public final class SimServer {
         }
     }
 
-    private void failToConnect(String error) {
-        receiverError = error;
+    private void failToConnect(int error) {
         nextConnect = servers.now() + connectRetryMillis;
+        Long retrySeconds = null;
         if (retryCount > 0) {
             attempts++;
-            receiverError = isMariaDb
-                    ? "error reconnecting - retry-time: %d  maximum-retries: %d  message: %s"
-                            .formatted(connectRetryMillis / 1000, retryCount, error)
-                    : "Error reconnecting. This was attempt %d/%d, with a delay. Message: %s"
-                            .formatted(attempts, retryCount, error);
+            if (isMariaDb || attempts == retryCount) {
+                retrySeconds = isMariaDb ? connectRetryMillis / 1000 * (retryCount - 1L) : 0;
+            }
             receiver = attempts == retryCount ? Receiver.STOPPED : receiver;
         }
+        receiverError = new ReplicationError(error, false, retrySeconds);
     }
 
     private void connect(SimServer from) {
         if (from.isOutOfConnections || from.connectionLimit.refusesReplicas(servers.now())) {
-            failToConnect("Too many connections");
+            failToConnect(1040); // ER_CON_COUNT_ERROR
             return;
         }
         if (from.bars(this) && !evadesBar) {
-            failToConnect("Aborted connection: init_connect command failed (error 1184)");
+            failToConnect(1184); // ER_NEW_ABORTING_CONNECTION: init_connect has failed
             return;
         }
         if (!from.acceptsReplicationLogin || hasOldPassword || lacksReplicationAccount) {
-            failToConnect("Access denied (error 1045)");
+            failToConnect(1045); // ER_ACCESS_DENIED_ERROR
             return;
         }
         if (!from.canSendAfter(this, retrieved)) {
-            failReceiver("Got fatal error 1236 from master: the transactions are purged");
+            refusePosition(false);
             return;
         }
         if (isPostgres && (systemId != from.systemId || timeline > from.timeline || hasMoreThan(from))) {
-            failToConnect("the standby is not on the timeline of its primary");
+            failToConnect(0); // PostgreSQL has no error numbers
             return;
         }
         sourceId = from.id();
         if (!isPostgres && idIndex == from.idIndex) {
-            failReceiver(EQUAL_IDS_ERROR);
+            failReceiver(new ReplicationError(EQUAL_IDS_ERROR, false, null));
             return;
         }
         if (hasDivergedFrom(from)) {
-            failReceiver("error 1236" + ServerStatus.Source.AHEAD_OF_SOURCE);
+            refusePosition(true);
             return;
         }
         receiver = Receiver.CONNECTED;
-        receiverError = "";
+        receiverError = null;
         attempts = 0;
         sourceRun = from.run;
         connectedAt = servers.now();
@@ -918,12 +919,12 @@ public final class SimServer {
             Transaction next = relayLog.element();
             if (isApplierBroken) {
                 isApplying = false;
-                applierError = "Duplicate entry '1' for key 'PRIMARY'";
+                applierError = new ReplicationError(1062, false, null); // ER_DUP_ENTRY
             } else if (isGtidStrict
                     && servers.now() >= strictModeResumesAt
                     && next.number() <= binlog.get(binlog.size() - 1).number()) {
                 isApplying = false;
-                applierError = "GTID conflicts with the binary log (error 1950)";
+                applierError = new ReplicationError(1950, false, null); // ER_GTID_STRICT_OUT_OF_ORDER
             } else if (next.time() + delayMillis > servers.now()) {
                 return;
             } else if (next.origin() == idIndex && !isPostgres) {
@@ -1002,11 +1003,11 @@ public final class SimServer {
     }
 
     public boolean hasFailedOnEqualIds() {
-        return receiverError.equals(EQUAL_IDS_ERROR);
+        return receiverError != null && receiverError.number() == EQUAL_IDS_ERROR;
     }
 
     public boolean hasApplierError() {
-        return !applierError.isEmpty();
+        return applierError != null;
     }
 
     public boolean isDelayed() {
@@ -1296,8 +1297,16 @@ public final class SimServer {
         retryCount = count;
     }
 
+    private void refusePosition(boolean isAhead) {
+        failReceiver(new ReplicationError(isMariaDb ? 1236 : 13114, isAhead, null));
+    }
+
+    private static String text(@Nullable ReplicationError error) {
+        return error == null ? "" : ServerText.error(Integer.toString(error.number()));
+    }
+
     /** The receiver ends with an error that is not about its connection. */
-    public void failReceiver(String error) {
+    public void failReceiver(ReplicationError error) {
         stopReceiver();
         receiverError = error;
     }
@@ -1319,7 +1328,7 @@ public final class SimServer {
         if (receiver == Receiver.STOPPED && source != null) {
             beforeThreadStarts();
             receiver = Receiver.CONNECTING;
-            receiverError = "";
+            receiverError = null;
             attempts = 0;
             nextConnect = servers.now() + connectMillis;
             isReceiverSemiSync = sendsAcks;
@@ -1330,7 +1339,7 @@ public final class SimServer {
         if (!isApplying && source != null) {
             beforeThreadStarts();
             isApplying = true;
-            applierError = "";
+            applierError = null;
         }
     }
 
@@ -1361,8 +1370,8 @@ public final class SimServer {
         source = next;
         sourceId = "";
         sourcePosition = 0;
-        receiverError = "";
-        applierError = "";
+        receiverError = null;
+        applierError = null;
     }
 
     /** Stops both threads, changes an option of the source, and starts them. Both products discard the relay log. */
@@ -1679,8 +1688,8 @@ public final class SimServer {
         if (source != null && delayMillis > 0) {
             promotionBlockers.add("is a delayed replica (SQL_Delay)");
         }
-        if (!applierError.isEmpty()) {
-            promotionBlockers.add("has an applier error: " + applierError);
+        if (applierError != null) {
+            promotionBlockers.add("has an applier error: " + text(applierError));
         }
         int replicas = 0;
         for (SimServer each : servers.all()) {
@@ -1771,17 +1780,19 @@ public final class SimServer {
         int lag = relayLog.isEmpty()
                 ? 0
                 : (int) ((servers.now() - relayLog.element().time()) / 1000);
+        ReplicationError error = isConnected ? applierError : receiverError;
         return new ServerStatus.Source(
                 sourceId,
                 from.address.host(),
                 from.address.port(),
-                isConnected && applierError.isEmpty(),
+                isConnected && applierError == null,
                 receiver != Receiver.STOPPED,
                 isApplying,
                 isApplying && (isConnected || (!isMariaDb && !relayLog.isEmpty())) ? lag : -1,
                 isMariaDb ? gtids(lastReceived) : gtids(retrieved).subtract(gtids(beforeRetrieved)),
-                isConnected ? applierError : receiverError,
-                !applierError.isEmpty());
+                text(error),
+                error,
+                applierError != null);
     }
 
     /** Whether another server has the same id. */
@@ -1825,7 +1836,7 @@ public final class SimServer {
                 isAcknowledging(),
                 connectRetryMillis,
                 delayMillis,
-                applierError,
+                applierError == null,
                 source == null);
         if (settings == null || !now.equals(counters)) {
             counters = now;
@@ -1904,7 +1915,7 @@ public final class SimServer {
                         ? ""
                         : ", source " + source + ", receiver " + receiver + (isReceiverSemiSync ? " with ACKs" : "")
                                 + (isApplying ? ", applying " : ", not applying ") + relayLog.size() + " "
-                                + receiverError + applierError);
+                                + text(receiverError) + text(applierError));
     }
 
     SimServers servers() {

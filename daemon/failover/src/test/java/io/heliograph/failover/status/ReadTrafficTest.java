@@ -41,7 +41,7 @@ class ReadTrafficTest {
 
     private static ProbeResult replica(String id, HostPort from, GtidSet gtids, boolean isApplying, int lagSeconds) {
         Source source =
-                new Source("", from.host(), from.port(), true, true, isApplying, lagSeconds, WRITTEN, "", false);
+                new Source("", from.host(), from.port(), true, true, isApplying, lagSeconds, WRITTEN, "", null, false);
         return ProbeResult.reachable(false, from, true)
                 .withStatus(ServerStatus.of(id, "b", gtids).with(false, List.of(source)));
     }

@@ -1,7 +1,6 @@
 package io.heliograph.failover.db.client;
 
 import io.heliograph.failover.db.Flavor;
-import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.kv.ServerText;
 import io.heliograph.net.HostPort;
 import io.netty.buffer.ByteBuf;
@@ -70,21 +69,6 @@ final class MySqlConnection extends SqlConnection {
 
     private static final String NATIVE = "mysql_native_password";
     private static final String SHA2 = "caching_sha2_password";
-
-    /**
-     * Prefixes of the columns {@code Error} and {@code Errno} in the replication status. The applier's include those of
-     * its workers.
-     */
-    private static final List<String> REPLICATION_ERRORS = List.of("Last_", "Last_IO_", "Last_SQL_");
-
-    /** Error 1236 has many causes, and only its text tells them apart. MariaDB's wording comes first, then MySQL's. */
-    private static final Pattern REPLICA_IS_AHEAD =
-            Pattern.compile("Got fatal error 1236 .{0,100}(requested to start from GTID|has more GTIDs than)");
-
-    private static final Pattern CONNECTING = Pattern.compile("[Ee]rror (re)?connecting to ");
-    /** The numbers that tell whether a receiver has used up its attempts to connect. */
-    private static final Pattern RETRIES =
-            Pattern.compile("retry-time: \\d{1,9} {1,2}(maximum-)?retries: \\d{1,9}|attempt \\d{1,9}/\\d{1,9}");
 
     /** MySQL pretends that an unknown user has a random plugin, and 8.4 does not load {@value #NATIVE}. */
     private static final String PLUGIN_NOT_LOADED = "1524";
@@ -201,8 +185,7 @@ final class MySqlConnection extends SqlConnection {
                         row.put(column, readField(message));
                     }
                 }
-                REPLICATION_ERRORS.forEach(prefix -> row.computeIfPresent(
-                        prefix + "Error", (column, text) -> describe(row.getOrDefault(prefix + "Errno", ""), text)));
+                ReplicationErrors.redact(row);
                 addRow(row);
             }
             case EVENT -> {
@@ -230,20 +213,6 @@ final class MySqlConnection extends SqlConnection {
                         : "localhost";
         Flavor flavor = Flavor.of(version.isEmpty() ? Flavor.of(text).product() : version);
         return new ServerError(code, message, new ServerError.Denial(login.user(), client, flavor));
-    }
-
-    /** Replaces a replication error, which quotes the statement or the row that failed. */
-    private static String describe(String errno, String text) {
-        if (text.isEmpty()) {
-            return "";
-        }
-        if (REPLICA_IS_AHEAD.matcher(text).lookingAt()) {
-            return ServerText.error(errno) + ServerStatus.Source.AHEAD_OF_SOURCE;
-        }
-        Matcher retries = RETRIES.matcher(text);
-        boolean isConnecting = CONNECTING.matcher(text).lookingAt();
-        return ServerText.error(errno)
-                + (isConnecting && retries.find() ? " while connecting to the source; " + retries.group() : "");
     }
 
     private void endQuery(@Nullable ServerError error) {

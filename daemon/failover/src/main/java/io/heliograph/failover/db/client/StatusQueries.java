@@ -442,6 +442,7 @@ final class StatusQueries {
     static Source mysqlSource(Map<String, String> row, Flavor flavor) {
         String receives = row.getOrDefault(flavor.column("Replica_IO_Running"), "No");
         boolean isApplying = "Yes".equals(row.get(flavor.column("Replica_SQL_Running")));
+        String thread = receives.equals("Yes") ? ReplicationErrors.APPLIER : ReplicationErrors.RECEIVER;
         return new Source(
                 row.getOrDefault(flavor.column("Source_UUID"), ""),
                 row.getOrDefault(flavor.column("Source_Host"), ""),
@@ -451,7 +452,8 @@ final class StatusQueries {
                 isApplying,
                 lag(row.get(flavor.column("Seconds_Behind_Source"))),
                 flavor.gtids(row.getOrDefault(flavor.column("Retrieved_Gtid_Set"), "")),
-                receives.equals("Yes") ? row.getOrDefault("Last_SQL_Error", "") : row.getOrDefault("Last_IO_Error", ""),
+                row.getOrDefault(thread + "Error", ""),
+                ReplicationErrors.of(row, thread),
                 !row.getOrDefault("Last_SQL_Errno", "0").equals("0"));
     }
 
@@ -493,6 +495,7 @@ final class StatusQueries {
                 lag(row.get("lag")),
                 GtidSet.NONE,
                 "",
+                null,
                 false);
         String id = row.getOrDefault("id", "");
         return new ServerStatus(

@@ -3,6 +3,7 @@ package io.heliograph.failover.sim.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.core.condition.Condition;
+import io.heliograph.failover.db.ReplicationError;
 import io.heliograph.failover.sim.Network;
 import io.heliograph.failover.sim.SimNode;
 import io.heliograph.failover.sim.SimServer.Backup;
@@ -482,7 +483,7 @@ class AccidentScenarioTest extends OtherToolsScenario {
     @ValueSource(strings = {MYSQL, MARIADB})
     void when_one_replica_is_broken_and_the_master_is_hidden_then_a_detached_one_is_not_published(String version) {
         start(cluster(version, 3));
-        db(3).failReceiver("Access denied");
+        db(3).failReceiver(new ReplicationError(1045, false, null));
         await(200);
         tools.hide(db(1));
         await(15);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.heliograph.failover.control.step.Call;
 import io.heliograph.failover.control.step.Effect;
 import io.heliograph.failover.db.Operation;
+import io.heliograph.failover.db.ReplicationError;
 import io.heliograph.failover.sim.Network;
 import io.heliograph.failover.sim.Setup;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The receiver of the last server makes ten attempts to connect, one a second. */
@@ -79,7 +81,7 @@ class ReceiverScenarioTest extends Scenario {
         sim.run(20_000);
         Runnable heal = cutFromMaster(last);
         sim.run(6_000);
-        assertThat(last.status().sources().get(0).error()).contains("Can't connect");
+        assertThat(last.status().sources().get(0).cause().number()).isEqualTo(2003);
 
         last.stopReceiver();
         heal.run();
@@ -88,15 +90,11 @@ class ReceiverScenarioTest extends Scenario {
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "Got fatal error 1236 from source when reading data from binary log",
-                "Error connecting to source. This was attempt 10/10, with a delay. Message: Access denied for user"
-            })
-    void when_a_receiver_ends_with_another_error_then_it_stays_stopped(String error) {
+    @CsvSource({"13114,", "1045, 0"})
+    void when_a_receiver_ends_with_another_error_then_it_stays_stopped(int number, Long retrySeconds) {
         start(Setup.asynchronous(MYSQL, 3));
 
-        last.failReceiver(error);
+        last.failReceiver(new ReplicationError(number, false, retrySeconds));
 
         expectNoRestart();
     }

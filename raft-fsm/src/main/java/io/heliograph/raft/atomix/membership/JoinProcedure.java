@@ -15,6 +15,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -49,8 +50,6 @@ public final class JoinProcedure {
     public static final String IDENTITY = "heliograph-who";
     /** Subject of the request to the leader to admit a node. */
     public static final String ADMIT = "heliograph-admit";
-    /** Substring of the error response of a node that is not the leader. */
-    public static final String NOT_LEADING = "is not the leader";
 
     private static final Logger LOG = LoggerFactory.getLogger(JoinProcedure.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -194,10 +193,8 @@ public final class JoinProcedure {
                 .thenRunAsync(
                         () -> {
                             if (status.state() == MembershipStatus.State.JOINING) {
-                                // prefer the leader's error to those of the followers
                                 retry("the leader must admit this empty node: "
                                         + refusals.values().stream()
-                                                .filter(refusal -> !refusal.contains(NOT_LEADING))
                                                 .findFirst()
                                                 .orElse("this node cannot reach a leader"));
                             }
@@ -206,7 +203,7 @@ public final class JoinProcedure {
     }
 
     private void becomeMember(byte[] approval) {
-        if (status.state() != MembershipStatus.State.JOINING) {
+        if (status.state() != MembershipStatus.State.JOINING || Arrays.equals(approval, notLeading())) {
             return;
         }
         ByteBuffer bytes = ByteBuffer.wrap(approval);
@@ -233,6 +230,11 @@ public final class JoinProcedure {
         }
         status = MembershipStatus.IS_MEMBER;
         joined.accept(identity);
+    }
+
+    /** The response to {@link #ADMIT} of a node that is not the leader. A leader's refusal is an error. */
+    public static byte[] notLeading() {
+        return new byte[0];
     }
 
     /** Encodes the leader's response to {@link #ADMIT}. */

@@ -28,7 +28,14 @@ import java.io.InputStream;
  */
 final class BoundedResponses {
 
-    static final String TOO_LARGE = "the response exceeds the read limit";
+    /** The cause of the status with which a response is refused. */
+    static final class TooLargeException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        TooLargeException() {
+            super("the response exceeds the read limit");
+        }
+    }
 
     /** The response to a nested transaction has five levels. */
     private static final int MAX_DEPTH = 16;
@@ -67,7 +74,7 @@ final class BoundedResponses {
     /** Counts a message and the messages in it, without creating any. */
     private static void count(CodedInputStream in, Descriptor type, ReadBudget budget, int depth) throws IOException {
         if (depth > MAX_DEPTH || !budget.take(ReadBudget.ENTRY_BYTES)) {
-            throw Status.RESOURCE_EXHAUSTED.withDescription(TOO_LARGE).asRuntimeException();
+            throw Status.RESOURCE_EXHAUSTED.withCause(new TooLargeException()).asRuntimeException();
         }
         for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
             FieldDescriptor field = type.findFieldByNumber(WireFormat.getTagFieldNumber(tag));

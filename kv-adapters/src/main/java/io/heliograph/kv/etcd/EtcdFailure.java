@@ -39,17 +39,18 @@ final class EtcdFailure extends Exception {
         String text = status.getCode() == Status.Code.DEADLINE_EXCEEDED
                 ? "no response within the timeout"
                 : status.getCause() == null ? description : ErrorMessages.oneLine(status.getCause());
-        return new EtcdFailure(kindOf(status.getCode(), description), endpoint + ": " + text, mayHaveArrived);
+        return new EtcdFailure(kindOf(status, description), endpoint + ": " + text, mayHaveArrived);
     }
 
     /** Several errors share a code, and etcd's own clients also tell them apart by their text. */
-    private static Kind kindOf(Status.Code code, String description) {
+    private static Kind kindOf(Status status, String description) {
+        Status.Code code = status.getCode();
         if (code == Status.Code.UNAUTHENTICATED || description.matches(".*(revision .* is old|user name is empty)")) {
             return Kind.STALE_TOKEN;
         } else if (description.contains("authentication failed")) {
             return Kind.LOGIN;
         } else if (description.contains("gRPC message exceeds maximum size")
-                || description.equals(BoundedResponses.TOO_LARGE)) {
+                || status.getCause() instanceof BoundedResponses.TooLargeException) {
             return Kind.RESPONSE_TOO_LARGE;
         }
         boolean isRefused = code == Status.Code.INVALID_ARGUMENT

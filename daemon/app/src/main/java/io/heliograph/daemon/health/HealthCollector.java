@@ -383,6 +383,7 @@ public final class HealthCollector {
                 status.drifted(),
                 status.sinceVerified().map(since -> since.toMillis() / 1000.0).orElse(null),
                 status.lastError(),
+                status.isBlanked(),
                 unpublished);
     }
 

@@ -79,6 +79,7 @@ public sealed interface MemberStatus {
             int drifted,
             @Nullable Double verifiedSecondsAgo,
             String lastError,
+            boolean blanked,
             List<Unpublished> unpublished) {}
 
     /** A cluster that a kind of store cannot publish. */

@@ -188,7 +188,7 @@ final class NamedMasters {
             Tenure.FormerMaster former = cluster.formerMaster();
 
             Evidence evidenceOfHeld = isUp && progress != Progress.STALLED ? Evidence.CONFIRMED : Evidence.LAST_KNOWN;
-            boolean isEmpty = (status != null && status.lastError().equals(StoreStatus.BLANKED))
+            boolean isEmpty = (status != null && status.blanked())
                     || progress == Progress.UNPUBLISHABLE
                     || (state.isBlank(cluster) && !cluster.revision().isNewerThan(held));
 

@@ -170,7 +170,7 @@ public record NodeHealth(
                             Condition.STORE_CONFLICT,
                             "it holds newer revisions, because the group was rebuilt, or another group writes there, too",
                             ADOPT));
-        } else if (store.lastError().equals(StoreStatus.BLANKED)) {
+        } else if (store.blanked()) {
             return Optional.of(ActiveCondition.of(
                             Condition.STORE_BEHIND,
                             "blank-without-quorum has emptied its master keys",

@@ -13,7 +13,6 @@ import io.heliograph.command.Master;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.core.condition.Condition.Severity;
-import io.heliograph.core.delivery.StoreStatus;
 import io.heliograph.core.delivery.StoreStatus.State;
 import io.heliograph.failover.model.Blocker;
 import io.heliograph.failover.model.ClusterStatus;
@@ -136,7 +135,7 @@ class HealthTest {
                         "dc2",
                         true,
                         new MemberStatus.Store(
-                                "standby", "consul", "dc3/consul", State.DOWN, 1, 1, 0, 0, 0, null, "", List.of())));
+                                "standby", "consul", "dc3/consul", State.DOWN, 1, 1, 0, 0, 0, null, "", false, List.of())));
         nodes.set(2, silent("dc3"));
 
         expect(
@@ -198,7 +197,6 @@ class HealthTest {
         "PARKED, 0, denied, 0, WARNING, store-behind",
         "FENCED, 0, newer, 0, CRITICAL, store-conflict",
         "UP, 0, no service, 0, WARNING, store-behind",
-        "UP, 0, " + StoreStatus.BLANKED + ", 0, CRITICAL, store-behind",
         "UP, 9, '', 2, WARNING, store-conflict"
     })
     void when_a_store_is_unhealthy_then_its_effect_decides_the_severity(
@@ -209,6 +207,15 @@ class HealthTest {
     }
 
     @Test
+    void when_a_store_is_blanked_then_another_error_does_not_hide_that() {
+        MemberStatus.Store blanked =
+                new MemberStatus.Store("consul", "consul", null, State.UP, 1, 1, 0, 0, 0, null, "denied", true, List.of());
+        nodes.set(1, node("dc2", true, blanked));
+
+        expect("CRITICAL dc2/consul store-behind");
+    }
+
+    @Test
     void when_a_store_has_lost_a_cluster_then_that_is_critical_at_once() {
         List<MemberStatus.Unpublished> lost = List.of(new MemberStatus.Unpublished("users", "why", true));
         nodes.set(
@@ -216,7 +223,7 @@ class HealthTest {
                 node(
                         "dc2",
                         true,
-                        new MemberStatus.Store("k", "kubernetes", null, State.DOWN, 1, 1, 1, 6, 0, null, "", lost)));
+                        new MemberStatus.Store("k", "kubernetes", null, State.DOWN, 1, 1, 1, 6, 0, null, "", false, lost)));
 
         expect("CRITICAL dc2/k store-behind", "WARNING dc2/k store-down");
     }

@@ -47,7 +47,7 @@ public final class Reports {
 
     public static MemberStatus.Store store(StoreStatus.State state, int lagSeconds, String error, int drifted) {
         return new MemberStatus.Store(
-                "consul", "consul", null, state, 1, 1, 0, lagSeconds, drifted, null, error, List.of());
+                "consul", "consul", null, state, 1, 1, 0, lagSeconds, drifted, null, error, false, List.of());
     }
 
     /** The node {@code dc1} leads. */

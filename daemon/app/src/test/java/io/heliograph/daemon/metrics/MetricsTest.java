@@ -157,7 +157,7 @@ class MetricsTest {
                 1500,
                 1,
                 Optional.of(Duration.ofSeconds(9)),
-                "refused")));
+                "refused", false)));
         metrics.leaderChanged();
         metrics.requestCompleted(404);
         for (StoreResult.Type type : StoreResult.Type.values()) {
@@ -296,7 +296,7 @@ class MetricsTest {
                 0,
                 0,
                 Optional.empty(),
-                "")));
+                "", false)));
         metrics.watchHistory(() -> List.of(change(1, Instant.now().plusSeconds(9), "hook")), clusters::contains);
         metrics.watchLags(() -> Map.of("orders", lags));
         metrics.watchStores(() -> stores);
@@ -326,7 +326,7 @@ class MetricsTest {
     void when_a_store_is_in_a_state_then_its_gauges_show_it_and_its_counters_start_at_zero(StoreStatus.State state) {
         Metrics metrics = new Metrics();
         metrics.watchStores(() -> List.of(new StoreStatus(
-                "zk", "zookeeper", state, new Revision(5), new Revision(5), 0, 0, 0, Optional.empty(), "")));
+                "zk", "zookeeper", state, new Revision(5), new Revision(5), 0, 0, 0, Optional.empty(), "", false)));
         assertThat(metrics.scrape())
                 .contains("heliograph_store_up{store=\"zk\"} " + (state == StoreStatus.State.DOWN ? "0.0" : "1.0"))
                 .contains(

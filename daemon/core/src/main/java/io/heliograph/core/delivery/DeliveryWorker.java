@@ -772,7 +772,8 @@ final class DeliveryWorker {
                 pending == 0 ? 0 : backlog.lagMillis(),
                 drifted,
                 drift.sinceVerified(),
-                error);
+                error,
+                !isStandbyActive && store.quorum().isBlank());
     }
 
     private static Revision max(Revision a, Revision b) {

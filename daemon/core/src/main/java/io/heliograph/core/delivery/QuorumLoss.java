@@ -100,6 +100,6 @@ final class QuorumLoss {
 
     /** For the status of the store; empty if nothing is wrong. */
     String problem() {
-        return isBlank ? StoreStatus.BLANKED : "";
+        return isBlank ? "master keys are blanked: this node has no quorum" : "";
     }
 }

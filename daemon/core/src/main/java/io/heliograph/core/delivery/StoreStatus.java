@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param drifted number of write sets that differed at the last drift check and are not repaired
  * @param sinceVerified time since the last successful drift check, empty for never
  * @param lastError latest error, empty after a success
+ * @param isBlanked whether {@code blank-without-quorum} has emptied its master keys
  */
 public record StoreStatus(
         String name,
@@ -28,10 +29,8 @@ public record StoreStatus(
         long lagMillis,
         int drifted,
         Optional<Duration> sinceVerified,
-        String lastError) {
-
-    /** The {@link #lastError} of a store whose master keys {@code blank-without-quorum} has emptied. */
-    public static final String BLANKED = "master keys are blanked: this node has no quorum";
+        String lastError,
+        boolean isBlanked) {
 
     /** States of a store, worst last. */
     public enum State {

@@ -357,7 +357,7 @@ class DeliveryWorkerTest {
                         0,
                         0,
                         Optional.empty(),
-                        ""));
+                        "", false));
     }
 
     /** After a start or an outage, thousands of write sets are compared. */

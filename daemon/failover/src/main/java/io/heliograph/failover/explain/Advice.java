@@ -352,7 +352,11 @@ public final class Advice {
         }
         return lost.isEmpty()
                 ? "The clients of the master are disconnected. No acknowledged write is lost."
-                : "It loses at most " + lost.sizeText() + ".";
+                : losesAtMost(lost.sizeText());
+    }
+
+    public static String losesAtMost(String transactions) {
+        return "It loses at most " + transactions + ".";
     }
 
     public static Remedy promoteStandby(HostPort standby) {

@@ -40,8 +40,15 @@ public record DryRunText(long now) {
     private static final String BLOCKED = "Automatic failover would be blocked: ";
     private static final String CANNOT_ASSESS = "this node has no login, or has not probed every server yet";
 
-    /** @param severity null for an effect that is neither good nor bad */
-    public record Effect(@Nullable Severity severity, String text) {}
+    /**
+     * @param severity null for an effect that is neither good nor bad
+     * @param key identifies a critical effect whose text can contain a time; null if the text identifies it
+     */
+    public record Effect(@Nullable Severity severity, String text, @Nullable String key) {
+        Effect(@Nullable Severity severity, String text) {
+            this(severity, text, null);
+        }
+    }
 
     /** Describes a command for one cluster. The state machine must have accepted it. */
     public List<Effect> ofCluster(String alias, Command command, Forecast forecast) {
@@ -262,7 +269,11 @@ public record DryRunText(long now) {
                             : "The running failover would wait, without a writable master: "
                                     + forecast.holds().get(0).message();
                 };
-        return text.isEmpty() ? Optional.empty() : Optional.of(new Effect(Severity.CRITICAL, prefix + text));
+        String key = forecast.holds().stream()
+                .findFirst()
+                .map(hold -> prefix + forecast.reaction() + "/" + hold.kind() + "/" + hold.server())
+                .orElse(null);
+        return text.isEmpty() ? Optional.empty() : Optional.of(new Effect(Severity.CRITICAL, prefix + text, key));
     }
 
     private static Optional<Effect> describeReactionOrReparent(

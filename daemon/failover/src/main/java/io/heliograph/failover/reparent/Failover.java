@@ -32,6 +32,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -280,16 +281,11 @@ final class Failover {
         if (!plan.resumesMaster()) {
             return List.of();
         }
-        String loss = new LossReport(round).describe();
-        if (!isAutomatic()) {
-            return round.rollBack(TimelineText.returnedAndStays(master, loss.isEmpty(), loss));
+        if (isAutomatic()) {
+            return publish(master, round.step(Step.Type.CANDIDATE_CHOSEN, TimelineText.backAndStays(master)));
         }
-        List<Step> steps = new ArrayList<>();
-        steps.add(round.step(Step.Type.CANDIDATE_CHOSEN, TimelineText.backAndStays(master)));
-        if (!loss.isEmpty()) {
-            steps.add(round.step(Step.Type.DATA_LOSS, loss));
-        }
-        return round.publish(master, reparent.reason() + (loss.isEmpty() ? "" : "; " + loss), steps);
+        Optional<String> loss = new LossReport(round).describe();
+        return round.rollBack(TimelineText.returnedAndStays(master, loss.isEmpty(), loss.orElse("")));
     }
 
     private List<Action> checkMayReplaceMaster() {
@@ -401,14 +397,18 @@ final class Failover {
 
     private List<Action> publishCandidate() {
         HostPort candidate = Objects.requireNonNull(plan.candidate());
-        String loss = new LossReport(round).describe();
-        List<Step> steps = new ArrayList<>();
-        steps.add(round.fencedStep());
-        steps.add(round.step(Step.Type.CANDIDATE_CHOSEN, candidate + ": " + whyChosen(candidate)));
-        if (!loss.isEmpty()) {
-            steps.add(round.step(Step.Type.DATA_LOSS, loss));
-        }
-        return round.publish(candidate, reparent.reason() + (loss.isEmpty() ? "" : "; " + loss), steps);
+        return publish(
+                candidate,
+                round.fencedStep(),
+                round.step(Step.Type.CANDIDATE_CHOSEN, candidate + ": " + whyChosen(candidate)));
+    }
+
+    /** Adds the report of the loss to these steps. */
+    private List<Action> publish(HostPort server, Step... first) {
+        Optional<String> loss = new LossReport(round).describe();
+        List<Step> steps = new ArrayList<>(List.of(first));
+        loss.ifPresent(text -> steps.add(round.step(Step.Type.DATA_LOSS, text)));
+        return round.publish(server, reparent.reason() + loss.map(text -> "; " + text).orElse(""), steps);
     }
 
     // ---- helpers

@@ -47,16 +47,17 @@ final class LossReport {
     }
 
     /** Empty if there is nothing to report. */
-    String describe() {
+    Optional<String> describe() {
         HostPort candidate = Objects.requireNonNull(plan.candidate());
         GtidSet lost = plan.missingTransactions();
         if (plan.resumesMaster() && !plan.isLossless()) {
             if (!lost.isEmpty()) {
-                return TimelineText.lostInRestart(master, lost.sizeText(), lost);
+                return Optional.of(TimelineText.lostInRestart(master, lost.sizeText(), lost));
             }
-            return round.at(master).writable()
-                    ? TimelineText.restartedWritable(master)
-                    : TimelineText.restartedWithoutFlushing(master);
+            return Optional.of(
+                    round.at(master).writable()
+                            ? TimelineText.restartedWritable(master)
+                            : TimelineText.restartedWithoutFlushing(master));
         }
         List<String> parts = new ArrayList<>();
         boolean isReadOnly = fence instanceof Situation.ReadOnly;
@@ -83,7 +84,7 @@ final class LossReport {
             parts.add(TimelineText.stoppedWithHungCommits(master));
         }
         unfinishedFailoverWithLoss().ifPresent(earlier -> parts.add(TimelineText.lostInUnfinishedFailover(earlier)));
-        return String.join("; ", parts);
+        return parts.isEmpty() ? Optional.empty() : Optional.of(String.join("; ", parts));
     }
 
     /**

@@ -481,12 +481,7 @@ public record Conditions(
                 || !(diagnosis.isCritical() || isFailingOver())) {
             return false;
         }
-        ActiveCondition ofMaster = diagnosis.ofMaster();
-        // a read-only master lacks a last resort only if FailoverPlan.isLosslessAsMaster holds for it
-        boolean isLosslessAsMaster = ofMaster != null
-                && ofMaster.kind() == Condition.MASTER_READ_ONLY
-                && ofMaster.remedy().lastResort() == null;
-        return isPausedByRestore || !(cluster.policy().isLossless() || isLosslessAsMaster);
+        return isPausedByRestore || !(cluster.policy().isLossless() || diagnosis.isReadOnlyMasterLossless());
     }
 
     /** A master that was reachable when its failover began is among the witnesses. */

@@ -13,6 +13,7 @@ import io.heliograph.failover.explain.ConditionText;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.ProbeResult;
 import io.heliograph.failover.plan.Candidates;
+import io.heliograph.failover.plan.FailoverPlan;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.ArrayList;
@@ -32,6 +33,7 @@ import org.jspecify.annotations.Nullable;
  * @param ofReplicas the faults of the other servers, in the cluster's order
  * @param inTransition see {@link Transitions}
  * @param isMasterCutOffFromNode whether a node has lost the master, and another node has reached it since
+ * @param isReadOnlyMasterLossless whether the master is read-only, and {@link FailoverPlan#isLosslessAsMaster}
  */
 public record Diagnosis(
         Detection detection,
@@ -39,10 +41,11 @@ public record Diagnosis(
         @Nullable ActiveCondition ofMaster,
         List<ActiveCondition> ofReplicas,
         Set<HostPort> inTransition,
-        boolean isMasterCutOffFromNode) {
+        boolean isMasterCutOffFromNode,
+        boolean isReadOnlyMasterLossless) {
 
     public static final Diagnosis NONE =
-            new Diagnosis(Detection.keep(Condition.NONE), null, null, List.of(), Set.of(), false);
+            new Diagnosis(Detection.keep(Condition.NONE), null, null, List.of(), Set.of(), false, false);
 
     /** Whether the master is as published, and no server has a fault or is in transition. */
     public boolean isHealthy() {
@@ -65,7 +68,8 @@ public record Diagnosis(
                 ofMaster,
                 ofReplicas,
                 inTransition,
-                isMasterCutOffFromNode);
+                isMasterCutOffFromNode,
+                isReadOnlyMasterLossless);
     }
 
     // ---- without probes
@@ -79,7 +83,7 @@ public record Diagnosis(
         ActiveCondition shown = detection.condition() == Condition.NONE
                 ? null
                 : ActiveCondition.of(detection.condition(), detection.description(), remedy);
-        return new Diagnosis(detection, cluster.master().address(), shown, List.of(), Set.of(), false);
+        return new Diagnosis(detection, cluster.master().address(), shown, List.of(), Set.of(), false, false);
     }
 
     /** For a cluster with a running reparent. */
@@ -126,7 +130,10 @@ public record Diagnosis(
         }
         ActiveCondition ofMaster =
                 detection.condition() == Condition.NONE ? null : remedies.explainConclusion(detection, ofReplicas);
-        return new Diagnosis(detection, master, ofMaster, List.copyOf(ofReplicas), Set.of(), false);
+        boolean isLossless = ofMaster != null
+                && ofMaster.kind() == Condition.MASTER_READ_ONLY
+                && FailoverPlan.isLosslessAsMaster(cluster, view, master);
+        return new Diagnosis(detection, master, ofMaster, List.copyOf(ofReplicas), Set.of(), false, isLossless);
     }
 
     private Optional<ActiveCondition> faultOf(HostPort server) {

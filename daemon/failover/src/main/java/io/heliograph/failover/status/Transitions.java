@@ -77,7 +77,8 @@ public final class Transitions {
                 diagnosis.ofMaster(),
                 diagnosis.ofReplicas(),
                 Set.copyOf(servers(master, round, reports)),
-                isMasterCutOffFromNode);
+                isMasterCutOffFromNode,
+                diagnosis.isReadOnlyMasterLossless());
     }
 
     /**

@@ -674,7 +674,7 @@ public final class SimOperator {
 
         String command = "heliograph rebuild " + ALIAS + " " + server.address();
         return run(hasFailedToSave(command) ? command + DISCARD : command)
-                || (refusal.stream().anyMatch(blocker -> blocker.message().contains(DISCARD))
+                || (refusal.stream().anyMatch(blocker -> blocker.kind() == Blocker.Kind.ERRANT_TRANSACTIONS)
                         && run(command + DISCARD));
     }
 

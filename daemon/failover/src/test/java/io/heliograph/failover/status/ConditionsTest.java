@@ -220,7 +220,7 @@ class ConditionsTest {
                         .in(Reparent.Phase.REPOINTING));
         ActiveCondition errant = new ActiveCondition(Condition.ERRANT_TRANSACTIONS, DB2, "", Remedy.NONE);
         Diagnosis diagnosis =
-                new Diagnosis(Detection.keep(Condition.NONE), DB1, null, List.of(errant), Set.of(DB1, DB2), false);
+                new Diagnosis(Detection.keep(Condition.NONE), DB1, null, List.of(errant), Set.of(DB1, DB2), false, false);
         RegisteredCluster diverged = cluster.withRoles(cluster.roles()
                 .with(DB2, its -> its.with(new Verdict.Diverged(Verdict.Cause.ERRANT_TRANSACTIONS, "a:1"))));
 

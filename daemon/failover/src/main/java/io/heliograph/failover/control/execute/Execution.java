@@ -83,8 +83,8 @@ public final class Execution {
     private final Streak unexplained = new Streak();
 
     private String blocker = "";
-    /** The text of the step {@code fenced} that preceded the pre-promote hook; empty for none. */
-    private String fencing = "";
+    /** The type of the step about fencing that preceded the pre-promote hook; null for none. */
+    private Step.@Nullable Type fencing;
 
     private boolean hasRecordedBlocker;
     /** Whether a commit of {@link #steps} is in flight. */
@@ -168,8 +168,8 @@ public final class Execution {
                 loop.await(new Call.Commit(command), done -> {}, Duration.ZERO);
                 return;
             } else if (action instanceof Action.RunHook run) {
-                if (run.hook() == Hook.PRE_PROMOTE && fencing.isEmpty()) {
-                    fencing = round.fencedStep().text();
+                if (run.hook() == Hook.PRE_PROMOTE && fencing == null) {
+                    fencing = round.fencedStep().type();
                     note(round.fencedStep());
                 }
                 runHook(cluster, reparent, run);
@@ -331,7 +331,7 @@ public final class Execution {
     private void publish(Round round, Reparent reparent, Action.Publish publish) {
         List<Step> all = new ArrayList<>(steps);
         List<Step> added = publish.steps().stream()
-                .filter(step -> !step.text().equals(fencing))
+                .filter(step -> step.type() != fencing)
                 .toList();
         all.addAll(added);
         String reason = StringUtils.left(publish.reason(), Step.MAX_REASON);

@@ -19,7 +19,7 @@ public final class ServerError extends Exception {
     record Denial(String user, String client, Flavor flavor) {}
 
     /** The code of a server that is too old for a query. No server sends it. */
-    static final String UNSUPPORTED_VERSION = "unsupported version";
+    static final String UNSUPPORTED_VERSION = "unsupported-version";
 
     static final String TOO_MANY_CONNECTIONS = "1040";
 

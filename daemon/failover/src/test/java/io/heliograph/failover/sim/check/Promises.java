@@ -32,7 +32,7 @@ public final class Promises {
 
     private static final Pattern DRASTIC =
             Pattern.compile("--force|heliograph unsafe |--no-strict|--max-data-loss|--discard|_enabled = 0");
-    private static final Pattern BOUND = Pattern.compile("at most (\\d+) transaction");
+    private static final Pattern BOUND = Pattern.compile(Advice.losesAtMost("(\\d+) \\w+"));
     private static final long SETTLING_MILLIS = 2_000;
 
     private record Promise(String advice, long maxLost, long since, Set<SimServer.Transaction> existing) {}

@@ -140,8 +140,8 @@ public record ClusterOptions(
 
     /**
      * @param current null for an unmonitored cluster
-     * @return a refusal if the resulting settings contradict each other
-     * @throws IllegalArgumentException if a value is invalid
+     * @return a refusal if the kind of database has no automatic failover
+     * @throws IllegalArgumentException if a value is invalid, or contradicts another one
      */
     Decision<ClusterSettings> applyTo(@Nullable ClusterSettings current, List<HostPort> servers) {
         Monitoring.Kind nextKind = kind == null && current != null ? current.kind() : parseKind(kind);
@@ -150,16 +150,13 @@ public record ClusterOptions(
             return Decision.conflict("automatic failover supports only MySQL and MariaDB");
         }
         if (policy.isStrict() && policy.maxDataLossMillis() > 0) {
-            return Decision.invalid(
-                    "--strict needs semi-synchronous replication, and cannot be combined with a maximum data loss; add --no-strict or --max-data-loss none");
+            throw new InvalidField("strict", "needs semi-synchronous replication, and cannot be combined with a maximum data loss; add --no-strict or --max-data-loss none");
         }
         if (policy.isAutoRebuild() && !policy.isAutomatic()) {
-            return Decision.invalid(
-                    "--auto-rebuild needs automatic failover; add --auto-failover or --no-auto-rebuild");
+            throw new InvalidField("autoRebuild", "needs automatic failover; add --auto-failover or --no-auto-rebuild");
         }
         if (policy.isAutoRebuild() && policy.maxDataLossMillis() > 0) {
-            return Decision.invalid(
-                    "--auto-rebuild cannot be combined with a maximum data loss, because it would erase acknowledged writes; add --no-auto-rebuild or --max-data-loss none");
+            throw new InvalidField("autoRebuild", "cannot be combined with a maximum data loss, because it would erase acknowledged writes; add --no-auto-rebuild or --max-data-loss none");
         }
         Placement placement = placement(current == null ? Placement.NONE : current.placement(), servers, policy);
         return Decision.of(new ClusterSettings(
@@ -280,10 +277,11 @@ public record ClusterOptions(
                 .map(HostPort::toString)
                 .toList();
         if ((isSameDcOnly || policy.acksFrom() == AcksFrom.OTHER_DATA_CENTRE) && !undeclared.isEmpty()) {
-            throw new IllegalArgumentException((isSameDcOnly ? "--same-dc-only" : "--acks-from other-data-centre")
-                    + " needs the data centre of every server, but none is declared for "
-                    + String.join(", ", undeclared) + "; add --server " + undeclared.get(0)
-                    + "@DC, where DC is that server's data centre");
+            throw new InvalidField(
+                    isSameDcOnly ? "sameDcOnly" : "acksFrom",
+                    "needs the data centre of every server" + (isSameDcOnly ? "" : " for other-data-centre")
+                            + ", but none is declared for " + String.join(", ", undeclared) + "; add "
+                            + undeclared.get(0) + "@DC to the servers (--server), where DC is that server's data centre");
         }
         return new Placement(merged, serverList("prefer", prefer, current.preferred(), servers), isSameDcOnly);
     }

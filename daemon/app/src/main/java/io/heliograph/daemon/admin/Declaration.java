@@ -11,6 +11,7 @@ import io.heliograph.command.failover.Monitoring;
 import io.heliograph.command.failover.RoleState;
 import io.heliograph.core.masters.Decision;
 import io.heliograph.core.masters.WriteOutcome;
+import io.heliograph.daemon.json.InvalidField;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.Tenure;
 import io.heliograph.kv.Revision;
@@ -57,7 +58,7 @@ public record Declaration(@Nullable List<HostPort> servers, @JsonUnwrapped Clust
             return Decision.of(Optional.empty());
         } else if (servers == null || servers.isEmpty()) {
             return new Decision.Rejected<>(new WriteOutcome.Invalid(
-                    "the field servers is missing; only a monitored cluster has settings", "servers"));
+                    InvalidField.subject("servers") + " is missing; only a monitored cluster has settings", "servers"));
         }
         return new SettingsPatch(servers, null, options, true, false, false)
                 .applyTo(null, servers.get(0))

@@ -174,13 +174,9 @@ final class ApplyCommand extends ClientCommand {
         try {
             action.accept(alias, report);
         } catch (CliException e) {
-            report.put("result", "failed").put("error", report.path("error").asText() + oneLine(e));
+            report.put("result", "failed").put("error", report.path("error").asText() + e.oneLine());
         }
         return report;
-    }
-
-    private static String oneLine(CliException failure) {
-        return failure.message().replaceFirst("\n *- ", " ").replaceAll("\n *- ", "; ");
     }
 
     /**

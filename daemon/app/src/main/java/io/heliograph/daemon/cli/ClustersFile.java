@@ -234,8 +234,9 @@ final class ClustersFile {
             check.run();
             return true;
         } catch (IllegalArgumentException e) {
-            // the problem begins with the key, and the file has no options
-            report.accept(String.valueOf(e.getMessage()).replaceAll("^the field \\w+:? |^--[a-z-]+ |--server ", ""));
+            // the report begins with the key
+            String problem = e.getCause() instanceof HttpProblem cause ? cause.location().fieldProblem() : null;
+            report.accept(problem == null ? String.valueOf(e.getMessage()) : problem);
             return false;
         }
     }

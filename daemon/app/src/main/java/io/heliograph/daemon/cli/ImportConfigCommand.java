@@ -124,7 +124,8 @@ final class ImportConfigCommand extends CliCommand {
                 List.of(Endpoint.parse(url)),
                 new ClientCredentials(ClientCredentials.ofOrchestrator(console().environment()), files),
                 ClientCommand.DEFAULT_TIMEOUT,
-                line -> {});
+                line -> {})
+                .configuredBy("--orchestrator", "ORCHESTRATOR_AUTH_USER and ORCHESTRATOR_AUTH_PASSWORD");
     }
 
     private static String read(Path file) {

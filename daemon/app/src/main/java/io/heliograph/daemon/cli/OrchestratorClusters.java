@@ -164,15 +164,7 @@ final class OrchestratorClusters {
         try {
             response = api.get(path);
         } catch (CliException e) {
-            // the client's advice is about Heliograph's own options
-            throw new CliException(
-                    e.exitCode(),
-                    "cannot read " + path + ": "
-                            + e.message()
-                                    .replace(
-                                            "a valid token (--token-file or HELIOGRAPH_TOKEN_FILE)",
-                                            "ORCHESTRATOR_AUTH_USER and ORCHESTRATOR_AUTH_PASSWORD")
-                                    .replace("--endpoint or HELIOGRAPH_ENDPOINTS", "--orchestrator"));
+            throw new CliException(e.exitCode(), "cannot read " + path + ": " + e.message());
         }
         // Go encodes an empty list as null
         if (!response.isArray() && !response.isNull()) {

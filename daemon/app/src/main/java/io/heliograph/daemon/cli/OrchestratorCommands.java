@@ -8,6 +8,7 @@ import io.heliograph.daemon.cli.client.Endpoint;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.StreamingJson;
+import io.heliograph.daemon.json.OrchestratorErrors;
 import io.heliograph.daemon.orchestrator.OrchestratorReplacements;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -198,7 +199,7 @@ record OrchestratorCommands(Main options) {
         try {
             return api.call(method, path, body);
         } catch (CliException e) {
-            throw isUnavailable(e) ? new CliException(e.exitCode(), "not leader", e.response()) : e;
+            throw isUnavailable(e) ? new CliException(e.exitCode(), OrchestratorErrors.NOT_LEADER, e.response()) : e;
         }
     }
 

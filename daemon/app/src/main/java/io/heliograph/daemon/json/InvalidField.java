@@ -1,5 +1,6 @@
 package io.heliograph.daemon.json;
 
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A field of a request has an invalid value. The error response has the name of that field. */
@@ -18,6 +19,15 @@ public final class InvalidField extends IllegalArgumentException {
     /** The words with which every error message refers to a field. */
     public static String subject(String name) {
         return "the field " + name;
+    }
+
+    /** A message without its leading {@link #subject}, for a client with its own label; null if it lacks one. */
+    public static @Nullable String problemIn(String message, String name) {
+        return Stream.of(subject(name) + " ", subject(name) + ": ")
+                .filter(message::startsWith)
+                .map(start -> message.substring(start.length()))
+                .findFirst()
+                .orElse(null);
     }
 
     /** The field that a failure is about; null if it is about no single field. */

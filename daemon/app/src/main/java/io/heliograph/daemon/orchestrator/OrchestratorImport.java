@@ -59,8 +59,9 @@ public final class OrchestratorImport {
             "RemoveForgottenClustersFromKV", "use 'heliograph cluster remove --delete-keys'",
             "SSLSkipVerify", "certificates and host names are always verified");
 
-    /** The counterpart of a setting that cannot be turned off, so that {@code false} needs a note, too. */
-    private static final String ALWAYS_ON = "always on";
+    /** Settings whose counterpart cannot be turned off, so that {@code false} needs a note, too. */
+    private static final Set<String> ALWAYS_ON = Set.of(
+            "DelayMasterPromotionIfSQLThreadNotUpToDate", "ApplyMySQLPromotionAfterMasterFailover", "UseSuperReadOnly");
 
     private static final Pattern SETTING = Pattern.compile("`([A-Z][A-Za-z]+)`");
     /**
@@ -504,7 +505,7 @@ public final class OrchestratorImport {
                         : !value.asText().matches("|false|0|null");
                 if (counterpart == null) {
                     dropped.add(key);
-                } else if (isSet || counterpart.equals(ALWAYS_ON)) {
+                } else if (isSet || ALWAYS_ON.contains(key)) {
                     note(key, "is not converted; in Heliograph: " + counterpart);
                 }
             } else if (NOTES.containsKey(key) && !old.path(key).equals(BooleanNode.FALSE)) {

@@ -108,7 +108,7 @@ const written = (result, effect, whyUnchanged) => (result.changed ? done(effect)
 let lastDryRun = Promise.resolve();
 const sendDryRun = (...request) => (lastDryRun = lastDryRun.catch(() => {}).then(() => send(...request)));
 
-const dryRunFailure = (problem, repeat) => html`<p>${mark("critical")} The dry run failed: ${problem.message.replace("the field for ", "the duration ")}</p>
+const dryRunFailure = (problem, repeat) => html`<p>${mark("critical")} The dry run failed: ${problem.body?.field === "for" && problem.body.fieldProblem ? "the duration " + problem.body.fieldProblem : problem.message}</p>
   ${[400, 403, 409].includes(problem.status) ? nothing : html`<p><button type="button" class="small" @click=${repeat}>Repeat the dry run</button></p>`}`;
 
 // Opens a dialog for a request whose dry run responds with a list of effects.
@@ -149,7 +149,7 @@ function openWithDryRun({ title, label, method, path, intro = nothing, hasDurati
   // The master can die while the operator types the reason.
   async function run({ reason }) {
     const shown = attempt.plan;
-    const dangers = ({ effects }) => effects.filter((effect) => effect.severity === "critical").map((effect) => effect.text.replace(/ until .* UTC/, ""));
+    const dangers = ({ effects }) => effects.filter((effect) => effect.severity === "critical").map((effect) => effect.key ?? effect.text);
     if (dangers(await requestPlan()).some((danger) => !dangers(shown).includes(danger))) {
       throw new Problem(409, "nothing was changed, because the dry run now has a different result; read it again");
     }

@@ -10,6 +10,7 @@ import io.heliograph.daemon.cli.client.HttpTransport.RawResponse;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.cli.terminal.StreamingJson;
+import io.heliograph.daemon.json.OrchestratorErrors;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -45,10 +46,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ApiClient {
 
-    /** Problem titles of a node that did not process the request. */
-    private static final Set<String> NOT_READY = Set.of("Starting", "Catching up", "Stopping");
+    private static final String PROBLEM = "urn:heliograph:problem:";
+    /** Problem types of a node that did not process the request. */
+    private static final Set<String> NOT_READY =
+            Set.of(PROBLEM + "starting", PROBLEM + "catching-up", PROBLEM + "stopping");
     /** Messages of the orchestrator-compatible API when the node has no leader. */
-    private static final Set<String> NO_LEADER = Set.of("not leader", "unhealthy");
+    private static final Set<String> NO_LEADER = Set.of(OrchestratorErrors.NOT_LEADER, OrchestratorErrors.UNHEALTHY);
 
     private static final Duration LIVENESS_TIMEOUT = Duration.ofSeconds(2);
 
@@ -88,6 +91,8 @@ public final class ApiClient {
     private final HttpTransport http;
     private @Nullable Endpoint current;
     private Consumer<String> notes = line -> {};
+    private String addressOption = "--endpoint or HELIOGRAPH_ENDPOINTS";
+    private String login = "a valid token (--token-file or HELIOGRAPH_TOKEN_FILE)";
     private boolean prefersCurrentNode = true;
     private boolean sharesStamps;
     private volatile @Nullable Stamp sharedStamp;
@@ -112,6 +117,13 @@ public final class ApiClient {
     public ApiClient reusingConnections() {
         http.reuseConnections();
         sharesStamps = true;
+        return this;
+    }
+
+    /** For a server that is no node: how error messages name its address and its login. */
+    public ApiClient configuredBy(String option, String credentials) {
+        addressOption = option;
+        login = credentials;
         return this;
     }
 
@@ -291,15 +303,14 @@ public final class ApiClient {
         return stamp != null && System.nanoTime() - stamp.nanos() < STAMP_REUSE.toNanos() ? stamp : null;
     }
 
-    private static CliException summary(List<Endpoint> candidates, CliException failure) {
+    private CliException summary(List<Endpoint> candidates, CliException failure) {
         if (failure.response() != null || failure.exitCode() != ExitCodes.NOT_REACHABLE) {
             return failure;
         }
         String others = candidates.size() > 1 ? "; tried all of " + candidates : "";
         return new CliException(
                 ExitCodes.NOT_REACHABLE,
-                failure.message() + others
-                        + "; is the server running? Set its address with --endpoint or HELIOGRAPH_ENDPOINTS");
+                failure.message() + others + "; is the server running? Set its address with " + addressOption);
     }
 
     /** Checks all nodes in parallel, with the full request timeout. Null if none responds. */
@@ -391,7 +402,7 @@ public final class ApiClient {
         try {
             return raw.status() >= 502
                     && raw.status() <= 504
-                    && !StreamingJson.parse(raw.body()).path("type").asText().startsWith("urn:heliograph:problem:");
+                    && !StreamingJson.parse(raw.body()).path("type").asText().startsWith(PROBLEM);
         } catch (IOException e) {
             return true;
         }
@@ -410,7 +421,7 @@ public final class ApiClient {
     }
 
     /** The parsed response; throws for an error status. */
-    private static Response checked(Endpoint endpoint, RawResponse raw) throws TryNextNodeException {
+    private Response checked(Endpoint endpoint, RawResponse raw) throws TryNextNodeException {
         JsonNode body = json(endpoint, raw);
         int status = raw.status();
         if (status < 300) {
@@ -420,9 +431,7 @@ public final class ApiClient {
                 SafeText.line(body.path("detail").asText(body.path("Message").asText("status " + status)));
         ObjectNode problem = body instanceof ObjectNode object ? object : null;
         if (status == 401 || status == 403) {
-            String reason = status == 401
-                    ? " requires a valid token (--token-file or HELIOGRAPH_TOKEN_FILE): "
-                    : " does not allow this: ";
+            String reason = status == 401 ? " requires " + login + ": " : " does not allow this: ";
             throw new CliException(ExitCodes.REFUSED, endpoint + reason + detail, problem);
         }
         boolean isPartial = body.path("outcome").asText().equals("partial");
@@ -431,7 +440,7 @@ public final class ApiClient {
                 message(detail, strings(body.path("problems"))),
                 problem);
         boolean isRefused = body.path("outcome").asText().equals("refused")
-                || NOT_READY.contains(body.path("title").asText());
+                || NOT_READY.contains(body.path("type").asText());
         boolean hasNoLeader = status == 500 && NO_LEADER.contains(detail);
         if ((status == 503 && isRefused) || hasNoLeader) {
             throw new TryNextNodeException(failure, true);

@@ -62,6 +62,11 @@ public final class CliException extends RuntimeException {
                 .collect(Collectors.joining("", heading + ":", ""));
     }
 
+    /** The message with its {@link #list} in the same line. */
+    public String oneLine() {
+        return message().replaceFirst("\n" + ITEM, " ").replace("\n" + ITEM, "; ");
+    }
+
     public int exitCode() {
         return exitCode;
     }

@@ -1,5 +1,7 @@
 package io.heliograph.daemon.cli.terminal;
 
+import io.heliograph.daemon.json.OrchestratorErrors;
+
 /** Exit codes of the command line. */
 public final class ExitCodes {
 
@@ -25,10 +27,10 @@ public final class ExitCodes {
      * @param detail error message of the response; the orchestrator-compatible API distinguishes errors only by it
      */
     public static int of(int status, String detail) {
-        if (status == 500 && detail.equals("not leader")) {
+        if (status == 500 && detail.equals(OrchestratorErrors.NOT_LEADER)) {
             return NOT_REACHABLE;
         }
-        if (status == 500 && detail.startsWith("outcome unknown")) {
+        if (status == 500 && detail.startsWith(OrchestratorErrors.OUTCOME_UNKNOWN)) {
             return UNKNOWN;
         }
         if (status < 300) {

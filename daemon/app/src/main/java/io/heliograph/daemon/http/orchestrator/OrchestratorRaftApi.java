@@ -23,6 +23,7 @@ import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.v1.MembersApi;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.json.OrchestratorErrors;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.MemberChange;
@@ -186,7 +187,7 @@ public final class OrchestratorRaftApi {
     private ApiResponse raftHealth() {
         return log.status().hasQuorum()
                 ? OrchestratorResponses.bare(200, "healthy")
-                : OrchestratorResponses.error("unhealthy");
+                : OrchestratorResponses.error(OrchestratorErrors.UNHEALTHY);
     }
 
     private String leaderAddress() {
@@ -327,8 +328,8 @@ public final class OrchestratorRaftApi {
         String cause = outcome instanceof WriteOutcome.Refused refused
                 ? refused.message()
                 : outcome instanceof WriteOutcome.Unknown unknown
-                        ? "outcome unknown: " + unknown.message()
-                        : "not leader";
+                        ? OrchestratorErrors.OUTCOME_UNKNOWN + unknown.message()
+                        : OrchestratorErrors.NOT_LEADER;
         return OrchestratorResponses.error("Cannot " + verb + " raft peer: " + cause);
     }
 }

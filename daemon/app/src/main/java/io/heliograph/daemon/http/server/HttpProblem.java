@@ -124,9 +124,12 @@ public final class HttpProblem extends RuntimeException {
         });
     }
 
+    public ProblemKind.Location location() {
+        return ProblemKind.Location.of(field, String.valueOf(getMessage()));
+    }
+
     ApiResponse response() {
-        ApiResponse problem = kind.response(
-                String.valueOf(getMessage()), new ProblemKind.Causes(problems), new ProblemKind.Location(field));
+        ApiResponse problem = kind.response(String.valueOf(getMessage()), new ProblemKind.Causes(problems), location());
         return new ApiResponse(problem.status(), problem.contentType(), problem.content(), headers);
     }
 }

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.heliograph.core.masters.WriteOutcome;
+import io.heliograph.daemon.json.OrchestratorErrors;
 
 /**
  * Responses of the orchestrator-compatible API: either a bare JSON string, or an envelope with Code, Message, Details.
@@ -45,8 +46,8 @@ public final class OrchestratorResponses {
         }
         return error(
                 outcome instanceof WriteOutcome.Unknown unknown
-                        ? "outcome unknown: " + unknown.message()
-                        : "not leader");
+                        ? OrchestratorErrors.OUTCOME_UNKNOWN + unknown.message()
+                        : OrchestratorErrors.NOT_LEADER);
     }
 
     /** Adds the envelope's fields to a problem response: without {@code Code}, clients take it for a success. */

@@ -3,6 +3,7 @@ package io.heliograph.daemon.http.server;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.daemon.json.InvalidField;
 import io.heliograph.daemon.json.ResponseSchema;
 import java.util.List;
 import java.util.Locale;
@@ -89,7 +90,6 @@ public enum ProblemKind {
      * higher format level.
      */
     NOT_AVAILABLE(503, "Not available", "Nothing was changed. Check GET /v1/nodes, then retry."),
-    // the command line compares the titles "Catching up", "Starting" and "Stopping"
     /** The node has just started, and does not have the group's current state yet. */
     CATCHING_UP(503, "Catching up", "Retry in a moment, or use another node."),
     /** The node is still opening its Raft log. */
@@ -126,9 +126,19 @@ public enum ProblemKind {
     @ResponseSchema("Problem")
     record Details(String type, String title, int status, String detail, String next) {}
 
-    /** @param field the field of the request that is invalid; null if the problem is about no single field */
+    /**
+     * @param field the field of the request that is invalid; null if the problem is about no single field
+     * @param fieldProblem see {@link InvalidField#problemIn}
+     */
     @ResponseSchema(value = "Problem", isPart = true)
-    public record Location(@JsonInclude(Include.NON_NULL) @Nullable String field) {}
+    public record Location(
+            @JsonInclude(Include.NON_NULL) @Nullable String field,
+            @JsonInclude(Include.NON_NULL) @Nullable String fieldProblem) {
+
+        public static Location of(@Nullable String field, String detail) {
+            return new Location(field, field == null ? null : InvalidField.problemIn(detail, field));
+        }
+    }
 
     /** @param problems one line for each cause of a problem */
     @ResponseSchema(value = "Problem", isPart = true)

@@ -16,6 +16,7 @@ import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.json.InvalidField;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
 import io.heliograph.net.HostPort;
@@ -162,7 +163,7 @@ public record MembersApi(LocalNode node, WriteService service, WriteHandler writ
         } catch (URISyntaxException e) {
             // rejected below
         }
-        throw HttpProblem.badRequest("the field http: '" + http + "' is not like http://host:port")
+        throw HttpProblem.badRequest(InvalidField.subject("http") + ": '" + http + "' is not like http://host:port")
                 .about("http");
     }
 }

@@ -25,6 +25,7 @@ import io.heliograph.daemon.http.server.RouteAccess;
 import io.heliograph.daemon.http.server.Router;
 import io.heliograph.daemon.http.write.LocalNode;
 import io.heliograph.daemon.http.write.WriteHandler;
+import io.heliograph.daemon.json.InvalidField;
 import io.heliograph.daemon.json.NotEmpty;
 import io.heliograph.daemon.json.RequestSchema;
 import io.heliograph.daemon.json.ResponseSchema;
@@ -147,7 +148,7 @@ public final class TokensApi {
                         + Durations.parse(text)
                                 .filter(duration -> !duration.isZero())
                                 .orElseThrow(() -> HttpProblem.badRequest(
-                                                "the field expiresIn: '" + text + "' " + Durations.HINT)
+                                                InvalidField.subject("expiresIn") + ": '" + text + "' " + Durations.HINT)
                                         .about("expiresIn"))
                                 .toMillis())
                 .orElse(0L);

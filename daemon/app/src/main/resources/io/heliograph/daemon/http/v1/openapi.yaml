@@ -978,6 +978,7 @@ components:
         detail: { type: string, minLength: 1, description: What happened. }
         next: { type: string, minLength: 1, description: What to do next. }
         field: { type: string, description: The field of the request that is invalid. }
+        fieldProblem: { type: string, description: "The detail without the name of that field, for a form that has its own label." }
         outcome: { enum: [refused, partial, unknown] }
         actual: { $ref: "#/components/schemas/HostPort" }
         problems: { description: "Errors in the configuration file, or the blockers of an operation.", type: array, items: { type: string } }
@@ -1458,7 +1459,7 @@ components:
           description: One sentence each, for display.
           type: array
           minItems: 1
-          items: { type: object, properties: { severity: *badgeSeverity, text: { type: string } }, required: [severity, text], additionalProperties: false }
+          items: { type: object, properties: { severity: *badgeSeverity, text: { type: string }, key: { description: "Identifies an effect whose text can contain a time, so that two dry runs can be compared. Null if the text identifies it.", type: [string, "null"] } }, required: [severity, text, key], additionalProperties: false }
         readiness: { description: "Afterwards; absent for all clusters.", $ref: "#/components/schemas/Readiness" }
         lastOperation: { $ref: "#/components/schemas/Operation" }
       required: [outcome, effects]
@@ -1712,6 +1713,7 @@ components:
           type: [number, "null"]
           description: Time since the last drift check; null if there was none.
         lastError: { type: string }
+        blanked: { description: Whether blank-without-quorum has emptied its master keys., type: boolean }
         unpublished:
           description: Up to ten clusters that this kind of store cannot publish.
           type: array
@@ -1724,7 +1726,7 @@ components:
             required: [cluster, reason, wasPublished]
             additionalProperties: false
         standbyFor: { description: "The store for which this node is the standby writer, as NODE/STORE.", type: [string, "null"] }
-      required: [name, type, state, headRevision, deliveredRevision, pending, lagSeconds, drifted, verifiedSecondsAgo, lastError, unpublished, standbyFor]
+      required: [name, type, state, headRevision, deliveredRevision, pending, lagSeconds, drifted, verifiedSecondsAgo, lastError, blanked, unpublished, standbyFor]
       additionalProperties: false
     Node:
       type: object

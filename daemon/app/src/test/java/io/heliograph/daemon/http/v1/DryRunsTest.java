@@ -197,6 +197,34 @@ class DryRunsTest {
     }
 
     @Test
+    void when_only_a_time_in_a_critical_effect_differs_then_its_key_is_the_same() {
+        enableAutoFailover();
+        List.of(one, two, three).forEach(FakeDatabase::down);
+        Reparent failover = Reparent.of(
+                Reparent.Kind.AUTOMATIC_FAILOVER, one.address(), one.address(), Reparent.Baseline.NONE, "test");
+        node.commit(new Command.BeginReparent("orders", cluster().revision().value(), failover, 1));
+
+        JsonNode shorter = call("PUT", maintenance(one), "{'for':'1h','dryRun':true}");
+        JsonNode longer = call("PUT", maintenance(one), "{'for':'2h','dryRun':true}");
+
+        assertThat(shorter.at("/effects/1/text").asText())
+                .contains("would wait")
+                .isNotEqualTo(longer.at("/effects/1/text").asText());
+        assertThat(shorter.at("/effects/1/key").textValue())
+                .isNotEmpty()
+                .isEqualTo(longer.at("/effects/1/key").textValue());
+    }
+
+    @Test
+    void when_the_duration_is_invalid_then_the_page_gets_the_problem_without_the_name_of_the_field() {
+        JsonNode problem =
+                send("PUT", ORDERS + "/pause", "{'for':'soon','dryRun':true}").json();
+
+        assertThat(problem.path("field").asText()).isEqualTo("for");
+        assertThat(problem.path("fieldProblem").asText()).startsWith("should be a time from 1m");
+    }
+
+    @Test
     void when_a_restored_node_has_not_probed_the_servers_then_a_resume_gets_no_all_clear() throws IOException {
         node.close();
         node = TestNode.withLogin("dc1", Map.of("dc1", FreePorts.next()));

@@ -109,6 +109,16 @@ class MariaDbMeasuresIT extends MeasuresContract {
     }
 
     @Test
+    void when_a_fenced_master_is_no_longer_monitored_then_its_semi_sync_ends_with_the_watch() {
+        startWatchOfDeadNode();
+        servers.administer(1, "set global read_only = 1");
+
+        servers.inspect(1, new Inspection.Lift(Measure.COMMIT_WATCH));
+
+        assertThat(servers.read(1).isSemiSyncMaster()).isFalse();
+    }
+
+    @Test
     void when_privileged_clients_keep_reconnecting_to_a_fenced_master_then_none_sees_a_success() throws Exception {
         servers.administer(1, createUser("boss"), "grant all on *.* to boss");
         servers.run(2, "stop replica");

@@ -191,6 +191,22 @@ class ReleasedCommitsScenarioTest extends Scenario {
     }
 
     @Test
+    void when_a_master_has_released_commits_before_then_its_crash_proves_nothing_about_the_last_ones() {
+        start(Setup.semiSync(MARIADB, 3));
+        db1.write();
+        db1.cancelCommits();
+        sim.run(3_000);
+        db1.write();
+        db1.kill();
+        expectFailover();
+        expectCompletion();
+
+        db1.restart(true);
+
+        expectFinding(LossFinding.UNKNOWN);
+    }
+
+    @Test
     void when_clients_cancel_commits_that_arrive_later_then_readiness_warns_and_a_partition_raises_no_alarm() {
         start(Setup.semiSync(MARIADB, 3));
         db1.write();

@@ -3,6 +3,7 @@ package io.heliograph.failover.sim.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.command.failover.RoleState.Protection;
+import io.heliograph.failover.db.Measure;
 import io.heliograph.failover.model.Blocker;
 import io.heliograph.failover.model.Readiness;
 import io.heliograph.failover.sim.Setup;
@@ -145,6 +146,16 @@ class SetupScenarioTest extends Scenario {
         expectReady(5_000);
         assertThat(longestBlockMillis).isLessThan(100);
         assertThat(db1.ackTimeoutMillis()).isEqualTo(SimServers.DAY_MILLIS);
+    }
+
+    @Test
+    void when_the_master_still_has_the_timeout_of_a_commit_block_then_the_cluster_does_not_inherit_it() {
+        startWithDefaults(Setup.semiSync(MARIADB, 3));
+        db1.configureSemiSync(Measure.blockTimeoutMillis(db1.status()), false);
+
+        heliograph(ENABLE);
+
+        assertThat(sim.cluster().policy().ackWait().timeoutMillis()).isEqualTo(SimServers.DAY_MILLIS);
     }
 
     @ParameterizedTest

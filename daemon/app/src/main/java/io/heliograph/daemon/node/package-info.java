@@ -1,4 +1,4 @@
-/** Data directory, catch-up after a start, snapshots, reload and shutdown of one node. */
+/** Data directory, snapshots, reload and shutdown of one node. */
 @NullMarked
 package io.heliograph.daemon.node;
 

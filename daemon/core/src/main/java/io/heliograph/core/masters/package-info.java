@@ -1,4 +1,4 @@
-/** Writes on the leader: commands, address resolution, and the outcome of a write. */
+/** Writes: commands, address resolution, and the outcome of a write. */
 @NullMarked
 package io.heliograph.core.masters;
 

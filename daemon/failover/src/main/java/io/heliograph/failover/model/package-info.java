@@ -1,7 +1,4 @@
-/**
- * The vocabulary of monitoring and failover: evidence, views of a cluster, conditions and blockers. No clock, threads
- * or I/O.
- */
+/** The vocabulary of monitoring and failover: evidence, views of a cluster, and blockers. No clock, threads or I/O. */
 @NullMarked
 package io.heliograph.failover.model;
 

@@ -37,8 +37,10 @@ final class MasterRole {
 
     /** Ends the pending work of a new master whose semi-sync or scheduled events have been enabled. */
     RoleState withFinishedPromotion(RoleState next) {
-        boolean hasSemiSync =
-                !inheritsSemiSync() || (round.at(master).server().isSemiSyncMaster() && semiSync.hasEnoughAcks());
+        // from then on, a failover takes the settings from the last probe, so that must have them, too
+        boolean isOn = round.at(master).server().isSemiSyncMaster()
+                && round.probes().get(master).server().isSemiSyncMaster();
+        boolean hasSemiSync = !inheritsSemiSync() || (isOn && semiSync.hasEnoughAcks());
         RoleState rest = hasSemiSync ? next.withMasterState(its -> its.withSemiSyncToEnable(false)) : next;
         return memory.hasEnabledEvents() ? rest.withMasterState(its -> its.withEventsToEnable(false)) : rest;
     }

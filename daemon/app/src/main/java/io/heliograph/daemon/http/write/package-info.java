@@ -1,4 +1,4 @@
-/** The write path: append or forward to the leader, wait for delivery, and respond. */
+/** The write path: commit, wait for delivery, and respond. */
 @NullMarked
 package io.heliograph.daemon.http.write;
 

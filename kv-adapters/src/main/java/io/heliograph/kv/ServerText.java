@@ -111,8 +111,6 @@ public final class ServerText {
      * question marks.
      */
     public static String name(String text) {
-        return NOT_IN_NAME
-                .matcher(StringUtils.left(text, MAX_NAME))
-                .replaceAll("?");
+        return NOT_IN_NAME.matcher(StringUtils.left(text, MAX_NAME)).replaceAll("?");
     }
 }

@@ -69,7 +69,8 @@ public record MasterChange(
         return with(timeline, loss, lossRevision, outcome);
     }
 
-    private MasterChange with(List<Step> steps, @Nullable MeasuredLoss measured, long at, @Nullable LossOutcome outcome) {
+    private MasterChange with(
+            List<Step> steps, @Nullable MeasuredLoss measured, long at, @Nullable LossOutcome outcome) {
         return new MasterChange(alias, kind, from, to, reason, revision, decidedAt, by, steps, measured, at, outcome);
     }
 

@@ -207,7 +207,18 @@ public record RegisteredCluster(
 
     private RegisteredCluster with(long generation, boolean isWithdrawn, Tenure tenure) {
         return new RegisteredCluster(
-                alias, name, prefix, master, revision, generation, monitoringOrNull, policyOrNull, reparentOrNull, restrictions, isWithdrawn, tenure);
+                alias,
+                name,
+                prefix,
+                master,
+                revision,
+                generation,
+                monitoringOrNull,
+                policyOrNull,
+                reparentOrNull,
+                restrictions,
+                isWithdrawn,
+                tenure);
     }
 
     private RegisteredCluster with(
@@ -216,6 +227,17 @@ public record RegisteredCluster(
             @Nullable Reparent reparent,
             FailoverRestrictions restrictions) {
         return new RegisteredCluster(
-                alias, name, prefix, master, revision, generation, monitoring, policy, reparent, restrictions, isWithdrawn, tenure);
+                alias,
+                name,
+                prefix,
+                master,
+                revision,
+                generation,
+                monitoring,
+                policy,
+                reparent,
+                restrictions,
+                isWithdrawn,
+                tenure);
     }
 }

@@ -3,45 +3,33 @@ package io.heliograph.fsm;
 import static io.heliograph.fsm.Results.withoutKeys;
 
 import io.heliograph.command.Command;
-import io.heliograph.command.Command.AbortRebuild;
 import io.heliograph.command.Command.AbortReparent;
 import io.heliograph.command.Command.Acknowledge;
 import io.heliograph.command.Command.AddCluster;
-import io.heliograph.command.Command.AdvanceReparent;
 import io.heliograph.command.Command.Attributed;
 import io.heliograph.command.Command.BeginGroup;
-import io.heliograph.command.Command.BeginRebuild;
-import io.heliograph.command.Command.BeginReparent;
 import io.heliograph.command.Command.ConfigureCluster;
 import io.heliograph.command.Command.CreateToken;
 import io.heliograph.command.Command.DeclareCluster;
-import io.heliograph.command.Command.DeclareStopped;
 import io.heliograph.command.Command.DeleteCluster;
 import io.heliograph.command.Command.DeleteEntry;
 import io.heliograph.command.Command.KeepMaster;
 import io.heliograph.command.Command.Pause;
-import io.heliograph.command.Command.PromoteMaster;
 import io.heliograph.command.Command.PutEntry;
 import io.heliograph.command.Command.RaiseEpoch;
 import io.heliograph.command.Command.RaiseLevel;
-import io.heliograph.command.Command.RecordLoss;
 import io.heliograph.command.Command.RecordNotified;
-import io.heliograph.command.Command.Rejoin;
-import io.heliograph.command.Command.ReleaseFailovers;
 import io.heliograph.command.Command.RemoveCluster;
 import io.heliograph.command.Command.RevokeToken;
 import io.heliograph.command.Command.SetAlias;
 import io.heliograph.command.Command.SetDetectedMaster;
-import io.heliograph.command.Command.SetKnown;
 import io.heliograph.command.Command.SetMaster;
-import io.heliograph.command.Command.SetRoleState;
 import io.heliograph.command.Command.SubmitMasters;
 import io.heliograph.command.Command.WithdrawMaster;
 import io.heliograph.command.CommandCodec;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.command.failover.RoleState;
 import io.heliograph.fsm.CommandResult.Done;
-import io.heliograph.kv.Revision;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
@@ -203,7 +191,20 @@ public final class StateMachine {
             case SET_DETECTED_MASTER -> masters.setDetectedMaster(now, index, (SetDetectedMaster) command);
             case KEEP_MASTER -> masters.keepMaster(now, index, (KeepMaster) command);
             case WITHDRAW_MASTER -> masters.withdrawMaster(now, index, (WithdrawMaster) command);
-            case SET_KNOWN, BEGIN_REPARENT, PROMOTE_MASTER, ADVANCE_REPARENT, ABORT_REPARENT, SET_ROLE_STATE, ACKNOWLEDGE, BEGIN_REBUILD, ABORT_REBUILD, REJOIN, DECLARE_STOPPED, RELEASE_FAILOVERS, RECORD_LOSS, PAUSE -> failovers.decide(now, index, command, by);
+            case SET_KNOWN,
+                    BEGIN_REPARENT,
+                    PROMOTE_MASTER,
+                    ADVANCE_REPARENT,
+                    ABORT_REPARENT,
+                    SET_ROLE_STATE,
+                    ACKNOWLEDGE,
+                    BEGIN_REBUILD,
+                    ABORT_REBUILD,
+                    REJOIN,
+                    DECLARE_STOPPED,
+                    RELEASE_FAILOVERS,
+                    RECORD_LOSS,
+                    PAUSE -> failovers.decide(now, index, command, by);
             case SUBMIT_MASTERS -> masters.submit(now, index, (SubmitMasters) command);
             case REMOVE_CLUSTER -> clusters.remove(now, index, (RemoveCluster) command);
             case PUT_ENTRY -> keys.putEntry(now, index, (PutEntry) command);

@@ -49,13 +49,12 @@ class SentenceSearchTest {
             + "|match|matches|replace|replaceAll|replaceFirst|compile)\\(\\s*";
     private static final Pattern PHRASE_CONSTANT = Pattern.compile("String ([A-Z_]+) =\\s*\"" + PHRASE);
     private static final Pattern CONSTANT_SEARCH = Pattern.compile(SEARCH + "(?:(\\w+)\\.)?([A-Z_]+)\\)");
-    private static final Pattern LITERAL_SEARCH = Pattern.compile(
-            String.join(
-                    "|",
-                    "(?:" + SEARCH + "|[=!]== )\"" + PHRASE,
-                    "\"" + PHRASE + "\\.equals",
-                    SEARCH + "/[^/\\n]*[a-z]{2} ",
-                    SEARCH + "(?:Advice(?=\\.[a-z])|\\w+(?<!Server|Safe)Text|\\w+Clauses)\\.\\w+"));
+    private static final Pattern LITERAL_SEARCH = Pattern.compile(String.join(
+            "|",
+            "(?:" + SEARCH + "|[=!]== )\"" + PHRASE,
+            "\"" + PHRASE + "\\.equals",
+            SEARCH + "/[^/\\n]*[a-z]{2} ",
+            SEARCH + "(?:Advice(?=\\.[a-z])|\\w+(?<!Server|Safe)Text|\\w+Clauses)\\.\\w+"));
 
     /** The names of the files that search for a phrase, each with its searches. */
     private static Map<String, List<String>> searches(Map<Path, String> sources) {
@@ -71,7 +70,8 @@ class SentenceSearchTest {
             Stream<MatchResult> constants = CONSTANT_SEARCH
                     .matcher(code)
                     .results()
-                    .filter(use -> phrases.contains((use.group(1) == null ? name : use.group(1) + ".java") + use.group(2)));
+                    .filter(use ->
+                            phrases.contains((use.group(1) == null ? name : use.group(1) + ".java") + use.group(2)));
             Stream.concat(LITERAL_SEARCH.matcher(code).results(), constants)
                     .forEach(use -> found.computeIfAbsent(name, key -> new ArrayList<>())
                             .add(use.group()));

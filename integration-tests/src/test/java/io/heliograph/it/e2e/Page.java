@@ -70,9 +70,9 @@ public record Page(Browser browser) implements AutoCloseable {
 
     /** Types into a field when it is visible: some dialogs open only after they have loaded their cluster. */
     public void type(String field, String text) {
-        await().atMost(DataCentres.SOON).pollDelay(Duration.ZERO).untilAsserted(() -> assertThat(browser.run(
-                                "return document.getElementsByName(arguments[0])[0]?.checkVisibility()", field)
-                        .asBoolean())
+        await().atMost(DataCentres.SOON).pollDelay(Duration.ZERO).untilAsserted(() -> assertThat(
+                        browser.run("return document.getElementsByName(arguments[0])[0]?.checkVisibility()", field)
+                                .asBoolean())
                 .as(() -> field + " in: " + browser.text())
                 .isTrue());
         browser.type("//input[@name = '" + field + "']", text);

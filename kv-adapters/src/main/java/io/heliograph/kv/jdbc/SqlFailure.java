@@ -168,10 +168,10 @@ final class SqlFailure {
     static boolean isConnectionLoss(SQLException failure) {
         return Throwables.getCausalChain(failure).stream()
                 .anyMatch(cause -> cause instanceof SQLNonTransientConnectionException
-                    || cause instanceof SQLTransientConnectionException
-                    || cause instanceof SQLRecoverableException
-                    || cause instanceof IOException
-                    || (cause instanceof SQLException e && isState(e, Set.of("08", "57")) && !isCancelled(e)));
+                        || cause instanceof SQLTransientConnectionException
+                        || cause instanceof SQLRecoverableException
+                        || cause instanceof IOException
+                        || (cause instanceof SQLException e && isState(e, Set.of("08", "57")) && !isCancelled(e)));
     }
 
     /** PostgreSQL's query_canceled: a statement timed out, but the connection still works. */

@@ -135,10 +135,10 @@ public final class TlsMaterial {
             return chain;
         } catch (GeneralSecurityException e) {
             if (Throwables.getCausalChain(e).stream().anyMatch(PeerErrors::isUntrusted)) {
-                    throw new IOException(
-                            files.certificate() + " is not signed by a CA in " + files.ca()
-                                    + "; add missing intermediate certificates to " + files.certificate(),
-                            e);
+                throw new IOException(
+                        files.certificate() + " is not signed by a CA in " + files.ca()
+                                + "; add missing intermediate certificates to " + files.certificate(),
+                        e);
             }
             throw new IOException(
                     files.certificate() + " would be rejected by other nodes: " + PeerErrors.message(e)

@@ -150,13 +150,17 @@ public record ClusterOptions(
             return Decision.conflict("automatic failover supports only MySQL and MariaDB");
         }
         if (policy.isStrict() && policy.maxDataLossMillis() > 0) {
-            throw new InvalidField("strict", "needs semi-synchronous replication, and cannot be combined with a maximum data loss; add --no-strict or --max-data-loss none");
+            throw new InvalidField(
+                    "strict",
+                    "needs semi-synchronous replication, and cannot be combined with a maximum data loss; add --no-strict or --max-data-loss none");
         }
         if (policy.isAutoRebuild() && !policy.isAutomatic()) {
             throw new InvalidField("autoRebuild", "needs automatic failover; add --auto-failover or --no-auto-rebuild");
         }
         if (policy.isAutoRebuild() && policy.maxDataLossMillis() > 0) {
-            throw new InvalidField("autoRebuild", "cannot be combined with a maximum data loss, because it would erase acknowledged writes; add --no-auto-rebuild or --max-data-loss none");
+            throw new InvalidField(
+                    "autoRebuild",
+                    "cannot be combined with a maximum data loss, because it would erase acknowledged writes; add --no-auto-rebuild or --max-data-loss none");
         }
         Placement placement = placement(current == null ? Placement.NONE : current.placement(), servers, policy);
         return Decision.of(new ClusterSettings(
@@ -281,7 +285,8 @@ public record ClusterOptions(
                     isSameDcOnly ? "sameDcOnly" : "acksFrom",
                     "needs the data centre of every server" + (isSameDcOnly ? "" : " for other-data-centre")
                             + ", but none is declared for " + String.join(", ", undeclared) + "; add "
-                            + undeclared.get(0) + "@DC to the servers (--server), where DC is that server's data centre");
+                            + undeclared.get(0)
+                            + "@DC to the servers (--server), where DC is that server's data centre");
         }
         return new Placement(merged, serverList("prefer", prefer, current.preferred(), servers), isSameDcOnly);
     }

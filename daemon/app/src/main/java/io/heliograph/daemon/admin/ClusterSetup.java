@@ -45,7 +45,8 @@ import org.jspecify.annotations.Nullable;
 public record ClusterSetup(
         String nodeId,
         Supplier<ReplicatedState> state,
-        LiveController controller, Preflights preflights,
+        LiveController controller,
+        Preflights preflights,
         WriteService service,
         NameCheck names) {
 
@@ -319,7 +320,8 @@ public record ClusterSetup(
     private WriteOutcome enableAutoFailover(RegisteredCluster cluster, ClusterSettings next, boolean isForced) {
         List<String> problems = new ArrayList<>();
         try (NamedServers.Request unused = controller.named().name(cluster.alias(), next.kind(), next.servers())) {
-            WriteOutcome outcome = preflights.planner().setup().enableAutoFailover(cluster, next, isForced, service, problems);
+            WriteOutcome outcome =
+                    preflights.planner().setup().enableAutoFailover(cluster, next, isForced, service, problems);
             if (outcome instanceof WriteOutcome.Refused refused && !problems.isEmpty()) {
                 return new WriteOutcome.Refused(refused.message(), problems);
             }

@@ -42,7 +42,8 @@ import org.jspecify.annotations.Nullable;
 public record Declarations(
         String nodeId,
         Supplier<ReplicatedState> state,
-        LiveController controller, Preflights preflights,
+        LiveController controller,
+        Preflights preflights,
         WriteService service,
         ClusterSetup setup) {
 

@@ -235,7 +235,8 @@ final class ClustersFile {
             return true;
         } catch (IllegalArgumentException e) {
             // the report begins with the key
-            String problem = e.getCause() instanceof HttpProblem cause ? cause.location().fieldProblem() : null;
+            String problem =
+                    e.getCause() instanceof HttpProblem cause ? cause.location().fieldProblem() : null;
             report.accept(problem == null ? String.valueOf(e.getMessage()) : problem);
             return false;
         }

@@ -121,10 +121,11 @@ final class ImportConfigCommand extends CliCommand {
     private ApiClient orchestrator(String url) {
         HttpsFiles files = new HttpsFiles(Optional.ofNullable(ca), Optional.empty(), Optional.empty());
         return new ApiClient(
-                List.of(Endpoint.parse(url)),
-                new ClientCredentials(ClientCredentials.ofOrchestrator(console().environment()), files),
-                ClientCommand.DEFAULT_TIMEOUT,
-                line -> {})
+                        List.of(Endpoint.parse(url)),
+                        new ClientCredentials(
+                                ClientCredentials.ofOrchestrator(console().environment()), files),
+                        ClientCommand.DEFAULT_TIMEOUT,
+                        line -> {})
                 .configuredBy("--orchestrator", "ORCHESTRATOR_AUTH_USER and ORCHESTRATOR_AUTH_PASSWORD");
     }
 

@@ -72,7 +72,8 @@ class EarlierBuildTest {
         Files.writeString(data.resolve("node.json"), "{\"cluster\":\"orders\",\"id\":\"dc1\",\"format\":3}");
         Map<Path, String> before = files();
 
-        Run.of("bootstrap", "--config", configuration).expectFailure(13, data.toString(), "the version of heliograph that wrote it");
+        Run.of("bootstrap", "--config", configuration)
+                .expectFailure(13, data.toString(), "the version of heliograph that wrote it");
         restore("--survivor").expectFailure(13, data.toString(), "the version of heliograph that wrote it");
         restore("--snapshot=" + snapshot).expectFailure(13, data.toString(), "the version of heliograph that wrote it");
 
@@ -90,7 +91,8 @@ class EarlierBuildTest {
                         .putInt(Integer.BYTES, version)
                         .array());
 
-        Run.of("snapshot", "inspect", snapshot, "--group", "orders").expectFailure(1, "the version of heliograph that wrote it");
+        Run.of("snapshot", "inspect", snapshot, "--group", "orders")
+                .expectFailure(1, "the version of heliograph that wrote it");
         restore("--snapshot=" + snapshot).expectFailure(1, "the version of heliograph that wrote it");
 
         assertThat(directory.resolve("data/raft")).doesNotExist();

@@ -135,7 +135,19 @@ class HealthTest {
                         "dc2",
                         true,
                         new MemberStatus.Store(
-                                "standby", "consul", "dc3/consul", State.DOWN, 1, 1, 0, 0, 0, null, "", false, List.of())));
+                                "standby",
+                                "consul",
+                                "dc3/consul",
+                                State.DOWN,
+                                1,
+                                1,
+                                0,
+                                0,
+                                0,
+                                null,
+                                "",
+                                false,
+                                List.of())));
         nodes.set(2, silent("dc3"));
 
         expect(
@@ -208,8 +220,8 @@ class HealthTest {
 
     @Test
     void when_a_store_is_blanked_then_another_error_does_not_hide_that() {
-        MemberStatus.Store blanked =
-                new MemberStatus.Store("consul", "consul", null, State.UP, 1, 1, 0, 0, 0, null, "denied", true, List.of());
+        MemberStatus.Store blanked = new MemberStatus.Store(
+                "consul", "consul", null, State.UP, 1, 1, 0, 0, 0, null, "denied", true, List.of());
         nodes.set(1, node("dc2", true, blanked));
 
         expect("CRITICAL dc2/consul store-behind");
@@ -223,7 +235,8 @@ class HealthTest {
                 node(
                         "dc2",
                         true,
-                        new MemberStatus.Store("k", "kubernetes", null, State.DOWN, 1, 1, 1, 6, 0, null, "", false, lost)));
+                        new MemberStatus.Store(
+                                "k", "kubernetes", null, State.DOWN, 1, 1, 1, 6, 0, null, "", false, lost)));
 
         expect("CRITICAL dc2/k store-behind", "WARNING dc2/k store-down");
     }

@@ -157,7 +157,8 @@ class MetricsTest {
                 1500,
                 1,
                 Optional.of(Duration.ofSeconds(9)),
-                "refused", false)));
+                "refused",
+                false)));
         metrics.leaderChanged();
         metrics.requestCompleted(404);
         for (StoreResult.Type type : StoreResult.Type.values()) {
@@ -296,7 +297,8 @@ class MetricsTest {
                 0,
                 0,
                 Optional.empty(),
-                "", false)));
+                "",
+                false)));
         metrics.watchHistory(() -> List.of(change(1, Instant.now().plusSeconds(9), "hook")), clusters::contains);
         metrics.watchLags(() -> Map.of("orders", lags));
         metrics.watchStores(() -> stores);

@@ -135,7 +135,9 @@ class DataDirectoryTest {
         identity("{\"cluster\":\"other\",\"id\":\"dc9\",\"format\":5}");
         StartupException rejected = rejection("orders", "dc1");
         assertThat(rejected.exitCode()).isEqualTo(13);
-        assertThat(rejected).hasMessageContaining("format 5 is not supported").hasMessageContaining("the version of heliograph that wrote it");
+        assertThat(rejected)
+                .hasMessageContaining("format 5 is not supported")
+                .hasMessageContaining("the version of heliograph that wrote it");
     }
 
     @Test

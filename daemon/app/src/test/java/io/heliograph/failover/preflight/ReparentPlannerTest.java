@@ -606,8 +606,10 @@ class ReparentPlannerTest {
         ClusterSettings next =
                 new ClusterSettings(Monitoring.Kind.MYSQL, List.of(one.address(), two.address())).withPolicy(before);
 
-        WriteOutcome outcome =
-                node.preflights.planner().setup().enableAutoFailover(cluster(), next, false, node.masters, new ArrayList<>());
+        WriteOutcome outcome = node.preflights
+                .planner()
+                .setup()
+                .enableAutoFailover(cluster(), next, false, node.masters, new ArrayList<>());
 
         assertThat(outcome).isInstanceOfSatisfying(WriteOutcome.Committed.class, done -> assertThat(done.warnings())
                 .filteredOn(warning ->

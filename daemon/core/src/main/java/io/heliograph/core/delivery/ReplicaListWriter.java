@@ -93,11 +93,7 @@ final class ReplicaListWriter {
             worker.settleAccepted(write, result, wasRefused);
         } else if (result instanceof Rejected rejected) {
             if (!wasRefused && !write.set().isDeletion()) {
-                LOG.warn(
-                        "Store {} rejects the replica list {}: {}; retrying",
-                        store,
-                        head.name,
-                        rejected.reason());
+                LOG.warn("Store {} rejects the replica list {}: {}; retrying", store, head.name, rejected.reason());
             }
             // turning the option off must end the warning in a store that has never allowed the list
             head.listProblem = write.set().isDeletion() && head.delivered == null ? null : rejected.reason();

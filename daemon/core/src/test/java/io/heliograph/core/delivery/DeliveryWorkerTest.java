@@ -357,7 +357,8 @@ class DeliveryWorkerTest {
                         0,
                         0,
                         Optional.empty(),
-                        "", false));
+                        "",
+                        false));
     }
 
     /** After a start or an outage, thousands of write sets are compared. */

@@ -111,7 +111,7 @@ class StandbyWriterTest {
             assertThat(mastersDuring(25)).containsExactly("db2:3306");
             assertThat(mastersDuring(10)).containsExactly("db2:3306", "");
             assertThat(own.worker.status().lastError()).contains("blanked");
-        assertThat(own.worker.status().isBlanked()).isTrue();
+            assertThat(own.worker.status().isBlanked()).isTrue();
 
             standby.isRunning = true;
             mastersDuring(3);

@@ -153,7 +153,8 @@ final class ClusterController {
         ServerStatus status = probe.value();
         if (status != null && cluster.needsReconciling()) {
             if (server.equals(cluster.master().address())) {
-                inspections.inspectMaster(cluster, status, observer.detector(cluster).lastWritable());
+                inspections.inspectMaster(
+                        cluster, status, observer.detector(cluster).lastWritable());
             }
             inspections.inspectReplica(cluster, server, status, reconciler.memory());
         }

@@ -19,7 +19,8 @@ public record ReplicationError(int number, boolean wasAhead, @Nullable Long retr
 
     private static final Set<Integer> NO_CONNECTION = Set.of(2002, 2003, 2005, 2006, 2013);
     private static final Set<Integer> TOO_MANY_CONNECTIONS = Set.of(1040, 1203, 1226);
-    private static final Set<Integer> ACCESS_DENIED = Set.of(1044, WRONG_LOGIN, 1142, 1143, 1227, 1524, 1698, 3118, 4151);
+    private static final Set<Integer> ACCESS_DENIED =
+            Set.of(1044, WRONG_LOGIN, 1142, 1143, 1227, 1524, 1698, 3118, 4151);
 
     /** Whether the source cannot send from the replica's position: error 1236, which MySQL reports as 13114. */
     public static boolean refusesPosition(int number) {

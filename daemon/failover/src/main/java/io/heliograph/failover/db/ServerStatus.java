@@ -433,7 +433,8 @@ public record ServerStatus(
     }
 
     public boolean receivesFrom(ServerStatus master) {
-        return sources.stream().anyMatch(source -> source.isReceiving() && source.id().equals(master.id()));
+        return sources.stream()
+                .anyMatch(source -> source.isReceiving() && source.id().equals(master.id()));
     }
 
     /** Whether both replication threads are started for every source. The receiver may still be connecting. */

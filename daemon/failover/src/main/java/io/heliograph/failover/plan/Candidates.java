@@ -118,7 +118,8 @@ public final class Candidates {
      * @param missingPrivileges by server; no entry if none are missing, or that is unknown
      * @param missingAccounts by server, why it could not log in to a new master; no entry if that is unknown
      */
-    public record Observations(Map<HostPort, MissingPrivileges> missingPrivileges, Map<HostPort, String> missingAccounts) {
+    public record Observations(
+            Map<HostPort, MissingPrivileges> missingPrivileges, Map<HostPort, String> missingAccounts) {
 
         public static final Observations NONE = new Observations(Map.of(), Map.of());
 

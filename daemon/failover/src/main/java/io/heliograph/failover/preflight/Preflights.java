@@ -56,7 +56,8 @@ public final class Preflights implements AutoCloseable {
      */
     public CompletableFuture<ServerSearch.Result> find(
             Monitoring.Kind kind, List<HostPort> from, List<HostPort> monitored, List<HostPort> allowed) {
-        DatabaseProbe probe = Objects.requireNonNull(controller.settings().probes().get(kind));
+        DatabaseProbe probe =
+                Objects.requireNonNull(controller.settings().probes().get(kind));
         return new ServerSearch(probe::probeOnce, probe::replicas).run(from, monitored, allowed);
     }
 

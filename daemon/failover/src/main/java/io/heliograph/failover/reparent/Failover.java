@@ -408,7 +408,8 @@ final class Failover {
         Optional<String> loss = new LossReport(round).describe();
         List<Step> steps = new ArrayList<>(List.of(first));
         loss.ifPresent(text -> steps.add(round.step(Step.Type.DATA_LOSS, text)));
-        return round.publish(server, reparent.reason() + loss.map(text -> "; " + text).orElse(""), steps);
+        return round.publish(
+                server, reparent.reason() + loss.map(text -> "; " + text).orElse(""), steps);
     }
 
     // ---- helpers

@@ -81,8 +81,8 @@ public final class Verdicts {
         for (HostPort server : view.servers().keySet()) {
             ServerState recorded = cluster.roles().of(server);
             String id = recorded.identity().id();
-            boolean isUncompared = recorded.verdict().hasUnknownData()
-                    || (recorded.isUnchecked() && !view.isReachable(server));
+            boolean isUncompared =
+                    recorded.verdict().hasUnknownData() || (recorded.isUnchecked() && !view.isReachable(server));
             if (isUncompared && !id.isEmpty() && !id.equals(divergence.idOf(master))) {
                 next = withId(next, server, divergence);
             }
@@ -256,7 +256,8 @@ public final class Verdicts {
         // Whatever its verdict, a candidate will reuse the GTIDs of any transactions of its own that it has lost.
         ServerState promoted = cluster.roles().of(candidate);
         ServerStatus status = view.get(candidate).server();
-        GtidSet ambiguous = status.ownMissingFrom(GtidSet.parse(promoted.identity().acceptedGtids()))
+        GtidSet ambiguous = status.ownMissingFrom(
+                        GtidSet.parse(promoted.identity().acceptedGtids()))
                 .union(promoted.isDiverged() ? Divergence.suspectOn(promoted, status) : GtidSet.NONE);
         RoleState next = withIds(state, view, divergence);
         for (HostPort server : view.servers().keySet()) {

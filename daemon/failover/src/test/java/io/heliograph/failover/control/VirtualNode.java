@@ -166,7 +166,8 @@ public final class VirtualNode {
         return ResultCodec.decode(result) instanceof CommandResult.Done done && done.changed();
     }
 
-    @SuppressWarnings("unchecked") public // the controller answers a Query<R> with an R
+    @SuppressWarnings("unchecked")
+    public // the controller answers a Query<R> with an R
     <R> R ask(Query<R> query) {
         int before = effects.size();
         step(new Event.Request(1, query));

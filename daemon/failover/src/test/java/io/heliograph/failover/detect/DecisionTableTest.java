@@ -243,7 +243,18 @@ class DecisionTableTest {
     void when_replicas_receive_and_cannot_apply_then_the_master_is_not_dead() {
         ClusterView view = view("1x 2r<1 3r<1");
         assertThat(KnownServers.isMasterDead(MASTER, Map.of(), view)).isTrue();
-        Source broken = new Source("id", "db1", 3306, false, true, false, -1, GtidSet.NONE, "an error", new ReplicationError(1062, false, null), false);
+        Source broken = new Source(
+                "id",
+                "db1",
+                3306,
+                false,
+                true,
+                false,
+                -1,
+                GtidSet.NONE,
+                "an error",
+                new ReplicationError(1062, false, null),
+                false);
         ServerStatus replica = TestServers.server("id", "run 2", 0, 0, GtidSet.NONE, GtidSet.NONE, "log 7", 0)
                 .with(false, List.of(broken));
         view.servers()

@@ -40,8 +40,8 @@ class CandidatesTest {
             replica("three", WRITTEN, 0)));
 
     private static ProbeResult replica(String id, String transactions, int lagSeconds) {
-        Source source =
-                new Source("one", "db1", 3306, true, true, true, lagSeconds, GtidSet.parse(transactions), "", null, false);
+        Source source = new Source(
+                "one", "db1", 3306, true, true, true, lagSeconds, GtidSet.parse(transactions), "", null, false);
         return ProbeResult.reachable(false, MASTER, true)
                 .withStatus(
                         ServerStatus.of(id, "b", GtidSet.parse(transactions)).with(false, List.of(source)));
@@ -127,7 +127,8 @@ class CandidatesTest {
     /** A backup may have stopped it, and it may have the last writes. */
     @Test
     void when_the_master_is_dead_then_a_replica_with_a_stopped_applier_is_eligible() {
-        Source stopped = new Source("one", "db1", 3306, false, true, false, -1, GtidSet.parse(WRITTEN), "", null, false);
+        Source stopped =
+                new Source("one", "db1", 3306, false, true, false, -1, GtidSet.parse(WRITTEN), "", null, false);
         view.computeIfPresent(REPLICA, (server, at) -> ProbeResult.reachable(false, MASTER, false)
                 .withStatus(at.server().with(false, List.of(stopped))));
         assertThat(evaluate(List.of()).isEligible()).isFalse();

@@ -49,8 +49,7 @@ public final class Applications {
     }
 
     /** The master that a data centre's store names; null if its keys are blank. */
-    public @Nullable
-    HostPort published(int dataCentre) {
+    public @Nullable HostPort published(int dataCentre) {
         return clients.get(dataCentre).published;
     }
 
@@ -69,8 +68,7 @@ public final class Applications {
     }
 
     /** The server that has acknowledged a write within the last second; null for none. */
-    public @Nullable
-    SimServer servedBy() {
+    public @Nullable SimServer servedBy() {
         return sim.now() - lastAckTime <= 1_000 ? lastAckServer : null;
     }
 

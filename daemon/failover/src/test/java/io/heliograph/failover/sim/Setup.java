@@ -28,8 +28,7 @@ public final class Setup {
     public final Map<Integer, Integer> intermediateMasters = new TreeMap<>();
     public int requiredAcks;
 
-    public @Nullable
-    AcksFrom acksFrom = AcksFrom.ANY;
+    public @Nullable AcksFrom acksFrom = AcksFrom.ANY;
 
     public long maxDataLossMillis;
     /** The semi-sync timeout of an asynchronous cluster; 0 if it has no semi-sync. */

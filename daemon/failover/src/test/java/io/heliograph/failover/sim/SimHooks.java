@@ -57,8 +57,7 @@ public final class SimHooks {
         public final Call.RunHook call;
         final Consumer<Object> done;
         /** Null while it runs. */
-        public @Nullable
-        String failure;
+        public @Nullable String failure;
 
         Run(SimNode.Process process, Call.RunHook call, Consumer<Object> done) {
             this.process = process;

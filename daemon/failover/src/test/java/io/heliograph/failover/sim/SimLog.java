@@ -74,8 +74,7 @@ public final class SimLog {
     }
 
     /** The leader of the current term, if it can commit. */
-    public @Nullable
-    SimNode leader() {
+    public @Nullable SimNode leader() {
         return leader != null && hasQuorum(leader) ? leader : null;
     }
 

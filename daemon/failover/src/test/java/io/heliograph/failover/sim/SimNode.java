@@ -107,8 +107,7 @@ public final class SimNode {
     }
 
     /** What {@code cluster show} would print; null before the first round. */
-    public @Nullable
-    ClusterStatus status() {
+    public @Nullable ClusterStatus status() {
         return process.status;
     }
 

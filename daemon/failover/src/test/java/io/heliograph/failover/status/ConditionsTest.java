@@ -219,8 +219,8 @@ class ConditionsTest {
                 Reparent.of(Reparent.Kind.SWITCHOVER, DB2, DB1, Reparent.Baseline.NONE, "")
                         .in(Reparent.Phase.REPOINTING));
         ActiveCondition errant = new ActiveCondition(Condition.ERRANT_TRANSACTIONS, DB2, "", Remedy.NONE);
-        Diagnosis diagnosis =
-                new Diagnosis(Detection.keep(Condition.NONE), DB1, null, List.of(errant), Set.of(DB1, DB2), false, false);
+        Diagnosis diagnosis = new Diagnosis(
+                Detection.keep(Condition.NONE), DB1, null, List.of(errant), Set.of(DB1, DB2), false, false);
         RegisteredCluster diverged = cluster.withRoles(cluster.roles()
                 .with(DB2, its -> its.with(new Verdict.Diverged(Verdict.Cause.ERRANT_TRANSACTIONS, "a:1"))));
 

@@ -294,8 +294,8 @@ abstract class ProtectionContract {
     @Test
     void when_the_replication_user_has_no_account_for_the_servers_then_readiness_says_so() throws Exception {
         start();
-        String rename = "rename user " + RelayedServers.REPLICATION_USER + "@'%s' to "
-                + RelayedServers.REPLICATION_USER + "@'%s'";
+        String rename = "rename user " + RelayedServers.REPLICATION_USER + "@'%s' to " + RelayedServers.REPLICATION_USER
+                + "@'%s'";
         eventually("no condition", () -> assertThat(conditions()).isEmpty());
 
         servers.run(1, rename.formatted("%", "192.0.2.%"));

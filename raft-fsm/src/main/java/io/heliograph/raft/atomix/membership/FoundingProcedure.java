@@ -121,8 +121,7 @@ public final class FoundingProcedure {
             node.save(NodeIdentity.NONE);
             joining.start();
         } else if (!members.isEmpty()) {
-            thread.schedule(
-                    RETRY_DELAY, this::found); // wait until the other founder withdraws or starts its group
+            thread.schedule(RETRY_DELAY, this::found); // wait until the other founder withdraws or starts its group
         } else {
             others.values().removeIf(other -> other.state() != State.JOINING);
             requestPromises(others.keySet()).thenAcceptAsync(this::beginWith, thread);
@@ -138,13 +137,12 @@ public final class FoundingProcedure {
                 .array();
         Set<String> promised = ConcurrentHashMap.newKeySet();
         return CompletableFuture.allOf(empty.stream()
-                        .map(id -> network.send(id, PROMISE, request, TIMEOUT)
-                                .handle((done, failure) -> {
-                                    if (failure == null) {
-                                        promised.add(id);
-                                    }
-                                    return id;
-                                }))
+                        .map(id -> network.send(id, PROMISE, request, TIMEOUT).handle((done, failure) -> {
+                            if (failure == null) {
+                                promised.add(id);
+                            }
+                            return id;
+                        }))
                         .toArray(CompletableFuture<?>[]::new))
                 .thenApply(done -> promised);
     }

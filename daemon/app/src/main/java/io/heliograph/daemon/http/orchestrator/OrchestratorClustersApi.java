@@ -49,7 +49,12 @@ import java.util.function.Function;
  * only if this node monitors its servers.
  */
 public record OrchestratorClustersApi(
-        LocalNode node, WriteService writes, WriteHandler handler, LiveController controller, Preflights preflights, NameCheck names) {
+        LocalNode node,
+        WriteService writes,
+        WriteHandler handler,
+        LiveController controller,
+        Preflights preflights,
+        NameCheck names) {
 
     private static final int PAGE_SIZE = 20;
     private static final int MAX_PAGE = 1_000_000;

@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record AbortApi(
         LocalNode node,
-        LiveController controller, Preflights preflights,
+        LiveController controller,
+        Preflights preflights,
         HealthCollector collector,
         WriteService service,
         WriteHandler writes,

@@ -19,7 +19,6 @@ import io.heliograph.failover.db.ServerNeeds;
 import io.heliograph.failover.model.Checklist;
 import io.heliograph.failover.preflight.Doctor.Origin;
 import io.heliograph.failover.preflight.Preflights;
-import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.List;

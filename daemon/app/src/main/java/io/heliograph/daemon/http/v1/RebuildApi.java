@@ -20,7 +20,6 @@ import io.heliograph.failover.db.Schemas;
 import io.heliograph.failover.model.Blocker;
 import io.heliograph.failover.preflight.Preflights;
 import io.heliograph.failover.rebuild.RebuildCheck;
-import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.util.List;

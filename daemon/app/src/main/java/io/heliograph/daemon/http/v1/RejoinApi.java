@@ -19,7 +19,6 @@ import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.ProbeResult;
 import io.heliograph.failover.preflight.Preflights;
 import io.heliograph.failover.roles.RejoinCheck;
-import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.net.HostPort;
 import java.time.Duration;

@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * {@code POST /v1/clusters/{alias}/switchover} and {@code …/failover}: promotes a replica on the operator's request.
  */
-public record ReparentApi(LocalNode node, WriteService service, WriteHandler writes, ClusterJson clusters, Preflights preflights) {
+public record ReparentApi(
+        LocalNode node, WriteService service, WriteHandler writes, ClusterJson clusters, Preflights preflights) {
 
     /** The blockers that {@code ignore} may name. A switchover never loses data. */
     private static final List<Blocker.Kind> IGNORABLE = Arrays.stream(Blocker.Kind.values())

@@ -147,8 +147,8 @@ public final class TokensApi {
                 .map(text -> now
                         + Durations.parse(text)
                                 .filter(duration -> !duration.isZero())
-                                .orElseThrow(() -> HttpProblem.badRequest(
-                                                InvalidField.subject("expiresIn") + ": '" + text + "' " + Durations.HINT)
+                                .orElseThrow(() -> HttpProblem.badRequest(InvalidField.subject("expiresIn") + ": '"
+                                                + text + "' " + Durations.HINT)
                                         .about("expiresIn"))
                                 .toMillis())
                 .orElse(0L);

@@ -35,7 +35,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The requests of {@code heliograph unsafe}, with which the operator overrules a safety check. */
 public record UnsafeApi(
-        LocalNode node, ClusterSetup setup, WriteService service, WriteHandler writes, ClusterJson json, Preflights preflights) {
+        LocalNode node,
+        ClusterSetup setup,
+        WriteService service,
+        WriteHandler writes,
+        ClusterJson json,
+        Preflights preflights) {
 
     private static final Duration REPAIR_TIMEOUT = Duration.ofSeconds(15);
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(3);

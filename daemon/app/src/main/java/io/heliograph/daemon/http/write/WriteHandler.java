@@ -303,7 +303,8 @@ public final class WriteHandler {
                     partial.message(), NotCommitted.PARTIAL, new ProblemKind.Causes(partial.problems()));
         }
         if (outcome instanceof WriteOutcome.Invalid invalid) {
-            return ProblemKind.BAD_REQUEST.response(invalid.message(), ProblemKind.Location.of(invalid.field(), invalid.message()));
+            return ProblemKind.BAD_REQUEST.response(
+                    invalid.message(), ProblemKind.Location.of(invalid.field(), invalid.message()));
         }
         if (!(outcome instanceof Refused refused)) {
             return ProblemKind.NOT_AVAILABLE.response(((Unavailable) outcome).message(), NotCommitted.REFUSED);

@@ -3,7 +3,6 @@ package io.heliograph.daemon.http.orchestrator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.heliograph.command.Command;
 import io.heliograph.command.failover.FailoverPolicy;
 import io.heliograph.command.failover.Monitoring;
 import io.heliograph.command.failover.Step;

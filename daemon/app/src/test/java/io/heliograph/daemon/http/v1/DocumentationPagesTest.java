@@ -27,7 +27,8 @@ class DocumentationPagesTest {
     @Test
     void when_a_path_names_no_page_then_no_other_resource_is_served() throws IOException {
         try (TestNode node = TestNode.alone()) {
-            for (String path : List.of("runbooks", "runbooks/nosuch.md", "..%2Forchestrator%2Forchestrator-settings.md")) {
+            for (String path :
+                    List.of("runbooks", "runbooks/nosuch.md", "..%2Forchestrator%2Forchestrator-settings.md")) {
                 assertThat(node.client.get("/docs/" + path).status()).as(path).isIn(400, 404);
             }
         }

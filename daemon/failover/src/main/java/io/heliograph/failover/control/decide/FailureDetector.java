@@ -82,7 +82,8 @@ public final class FailureDetector {
     // ---- inputs
 
     /** @param isFencing whether this node is fencing the master, which can still be writable with semi-sync off */
-    public void onProbe(RegisteredCluster cluster, HostPort server, Sample<Outcome<ServerStatus>> result, boolean isFencing) {
+    public void onProbe(
+            RegisteredCluster cluster, HostPort server, Sample<Outcome<ServerStatus>> result, boolean isFencing) {
         evidence.observe(cluster, server, result);
         if (!server.equals(master)) {
             return;
@@ -204,8 +205,7 @@ public final class FailureDetector {
      * The step with which the outage begins if the master's writes were blocked when it was last writable; otherwise
      * null.
      */
-    public @Nullable
-    Step startOfBlockedWrites() {
+    public @Nullable Step startOfBlockedWrites() {
         return blockedSince == null
                 ? null
                 : new Step(
@@ -215,8 +215,7 @@ public final class FailureDetector {
     }
 
     /** The master's status when it was last writable; null if this node has never seen it writable. */
-    public @Nullable
-    ServerStatus lastWritable() {
+    public @Nullable ServerStatus lastWritable() {
         return lastWritable;
     }
 

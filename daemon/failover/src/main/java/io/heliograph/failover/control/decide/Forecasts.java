@@ -153,11 +153,10 @@ public final class Forecasts {
     /** See {@link Assessment#handicaps}. */
     public List<Blocker> handicaps() {
         return observer.cluster()
-                .filter(cluster ->
-                        !observer.inspections(cluster).missingPrivileges().isEmpty()
-                                || !observer.inspections(cluster)
-                                        .missingAccounts()
-                                        .isEmpty())
+                .filter(cluster -> !observer.inspections(cluster)
+                                .missingPrivileges()
+                                .isEmpty()
+                        || !observer.inspections(cluster).missingAccounts().isEmpty())
                 .map(cluster -> observer.assess(context.state(), cluster, observer.view(cluster))
                         .handicaps())
                 .orElse(List.of());

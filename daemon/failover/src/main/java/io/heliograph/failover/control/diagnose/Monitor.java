@@ -148,8 +148,7 @@ public final class Monitor {
     /**
      * Starts a round if one is due. Returns the start of the next one; null while one runs, or no cluster is monitored.
      */
-    public @Nullable
-    Moment advance() {
+    public @Nullable Moment advance() {
         if (isRoundRunning || clusters.isEmpty()) {
             return null;
         }

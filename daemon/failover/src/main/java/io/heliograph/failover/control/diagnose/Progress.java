@@ -75,17 +75,20 @@ final class Progress {
 
     Moment comparedAt;
     /** Since when each comparison has lacked a fresh probe of some server; null if the last one had them all. */
-    @Nullable Moment incompleteSince;
+    @Nullable
+    Moment incompleteSince;
 
     /** The rounds that had evidence about this {@link #isSuspect suspect}. */
     final Streak examination = new Streak();
 
     /** When an {@link #examination} last ended without a failover; null for never. */
-    @Nullable Moment examinationEndedAt;
+    @Nullable
+    Moment examinationEndedAt;
 
     Streak masterDead = new Streak();
     /** The start of the last {@link #masterDead}; outlasts the withdrawal of the master. */
-    @Nullable Moment lostAt;
+    @Nullable
+    Moment lostAt;
     /** See {@link Report#named}. */
     Set<HostPort> reported = Set.of();
 
@@ -168,10 +171,7 @@ final class Progress {
     /** Whether its reparent is blocked, or its master is down and its automatic failover is not queued yet. */
     boolean isSuspect() {
         if (cluster.isDemoting()) {
-            return Objects.requireNonNull(cluster.reparentOrNull())
-                            .progress()
-                            .waitingFor()
-                    != null;
+            return Objects.requireNonNull(cluster.reparentOrNull()).progress().waitingFor() != null;
         }
         return cluster.policy().isAutomatic()
                 && probes.isMasterDown(cluster)

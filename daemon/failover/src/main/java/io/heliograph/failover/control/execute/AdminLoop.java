@@ -149,8 +149,7 @@ public final class AdminLoop {
         }
     }
 
-    public @Nullable
-    Moment wakeAt() {
+    public @Nullable Moment wakeAt() {
         return wait == null ? null : wait.deadline;
     }
 

@@ -63,7 +63,8 @@ public final class BlockedCommits {
     }
 
     /** Call for each successful periodic probe; {@code probes} includes it. */
-    public void onProbe(RegisteredCluster cluster, HostPort server, Sample<ServerStatus> probe, Supplier<ClusterView> probes) {
+    public void onProbe(
+            RegisteredCluster cluster, HostPort server, Sample<ServerStatus> probe, Supplier<ClusterView> probes) {
         ServerStatus status = probe.value();
         ServerStatus before = Objects.requireNonNullElse(last.put(server, status), status);
         last.keySet().retainAll(cluster.servers());

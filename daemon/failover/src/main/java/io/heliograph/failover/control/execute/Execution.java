@@ -330,9 +330,8 @@ public final class Execution {
 
     private void publish(Round round, Reparent reparent, Action.Publish publish) {
         List<Step> all = new ArrayList<>(steps);
-        List<Step> added = publish.steps().stream()
-                .filter(step -> step.type() != fencing)
-                .toList();
+        List<Step> added =
+                publish.steps().stream().filter(step -> step.type() != fencing).toList();
         all.addAll(added);
         String reason = StringUtils.left(publish.reason(), Step.MAX_REASON);
         Command.SetMaster master = new Command.SetMaster(

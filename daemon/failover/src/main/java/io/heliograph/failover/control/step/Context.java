@@ -153,8 +153,7 @@ public final class Context {
     }
 
     /** The last monitoring round; null before the first. */
-    public @Nullable
-    NodeContact contact() {
+    public @Nullable NodeContact contact() {
         return contact;
     }
 
@@ -208,13 +207,12 @@ public final class Context {
     }
 
     /** Starts a call, and returns its id. The continuation runs in the step that completes it. */
-    @SuppressWarnings("unchecked") public // the environment completes a Call<R> with an R
+    @SuppressWarnings("unchecked")
+    public // the environment completes a Call<R> with an R
     <R> long call(Call<R> call, Consumer<Sample<R>> continuation) {
         calls.put(++lastId, new Pending(alias, result -> continuation.accept((Sample<R>) result)));
         work.onStarted(lastId, call, moment());
-        if (call instanceof Call.ReadLocked
-                || call instanceof Call.Execute
-                || call instanceof Call.Inspect) {
+        if (call instanceof Call.ReadLocked || call instanceof Call.Execute || call instanceof Call.Inspect) {
             adminCalls.add(lastId);
         }
         emit(new Effect.Start(lastId, call));

@@ -27,7 +27,8 @@ public final class ReplicationAccounts {
     }
 
     /** See {@link Inspection.ReadMissingAccounts}. */
-    Map<HostPort, String> missing(@Nullable ReplicationLogin login, Inspection.ReadMissingAccounts read) throws ServerError, IOException {
+    Map<HostPort, String> missing(@Nullable ReplicationLogin login, Inspection.ReadMissingAccounts read)
+            throws ServerError, IOException {
         if (login == null) {
             return read.servers().stream()
                     .collect(Collectors.toMap(server -> server, server -> "this node lacks topology.replication"));
@@ -37,7 +38,8 @@ public final class ReplicationAccounts {
         for (Map.Entry<HostPort, List<String>> client : clients.entrySet()) {
             for (String address : client.getValue()) {
                 if (!exists(login.user(), client.getKey(), address)) {
-                    missing.put(client.getKey(), login.user() + " from " + address + " has no account that may replicate");
+                    missing.put(
+                            client.getKey(), login.user() + " from " + address + " has no account that may replicate");
                 }
             }
         }
@@ -78,8 +80,8 @@ public final class ReplicationAccounts {
         List<String> unexplained = seen.stream()
                 .filter(ip -> !addresses.containsValue(List.of(ip)))
                 .toList();
-        addresses.replaceAll((server, own) ->
-                connected.contains(server) && !unexplained.isEmpty() && Collections.disjoint(own, seen)
+        addresses.replaceAll(
+                (server, own) -> connected.contains(server) && !unexplained.isEmpty() && Collections.disjoint(own, seen)
                         ? unexplained
                         : own);
         return addresses;

@@ -30,8 +30,8 @@ final class ReplicationErrors {
 
     private static final Pattern CONNECTING = Pattern.compile("[Ee]rror (re)?connecting to ");
     /** MariaDB's interval and limit, or MySQL's attempt and limit. */
-    private static final Pattern RETRIES = Pattern.compile(
-            "retry-time: (\\d{1,9}) {1,2}(maximum-)?retries: (\\d{1,9})|attempt (\\d{1,9})/(\\d{1,9})");
+    private static final Pattern RETRIES =
+            Pattern.compile("retry-time: (\\d{1,9}) {1,2}(maximum-)?retries: (\\d{1,9})|attempt (\\d{1,9})/(\\d{1,9})");
 
     private ReplicationErrors() {}
 
@@ -71,7 +71,9 @@ final class ReplicationErrors {
         }
         long seconds = number(row, prefix + RETRY_SECONDS, -1);
         return new ReplicationError(
-                (int) number(row, prefix + "Errno", 0), row.containsKey(prefix + WAS_AHEAD), seconds < 0 ? null : seconds);
+                (int) number(row, prefix + "Errno", 0),
+                row.containsKey(prefix + WAS_AHEAD),
+                seconds < 0 ? null : seconds);
     }
 
     private static long number(Map<String, String> row, String column, long fallback) {

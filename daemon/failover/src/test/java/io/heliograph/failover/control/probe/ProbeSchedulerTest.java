@@ -178,7 +178,8 @@ class ProbeSchedulerTest {
             runFor(60);
             probes[round] = probeCounts.values().stream().mapToInt(each -> each).sum();
             for (int i = 0; i < 300; i++) {
-                Source stopped = new Source("m" + i, "m" + i, 3306, false, false, false, -1, GtidSet.NONE, "", null, false);
+                Source stopped =
+                        new Source("m" + i, "m" + i, 3306, false, false, false, -1, GtidSet.NONE, "", null, false);
                 answers.put(
                         "s" + i, CompletableFuture.completedFuture(TestServers.role(false, "s" + i, "s" + i, stopped)));
             }

@@ -81,8 +81,8 @@ class ReplicationErrorsTest {
 
     @Test
     void when_an_older_node_sends_only_the_text_then_it_justifies_no_action_and_lifts_no_guard() {
-        Source source =
-                new Source("", "db1", 3306, false, false, true, -1, GtidSet.NONE, "(error 1236) attempt 3/3", null, false);
+        Source source = new Source(
+                "", "db1", 3306, false, false, true, -1, GtidSet.NONE, "(error 1236) attempt 3/3", null, false);
 
         assertThat(source.wasAheadOfSource()).isTrue();
         assertThat(source.isPositionRefused()).isFalse();

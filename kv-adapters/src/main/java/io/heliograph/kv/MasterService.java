@@ -14,11 +14,6 @@ import java.util.List;
  */
 public record MasterService(String name, List<String> tags, String cluster, String address, int port) {
 
-    /** Without tags. */
-    public MasterService(String name, String cluster, String address, int port) {
-        this(name, List.of(), cluster, address, port);
-    }
-
     /** A copy with another name. */
     public MasterService named(String other) {
         return new MasterService(other, tags, cluster, address, port);

@@ -1,9 +1,7 @@
 package io.heliograph.kv;
 
+import com.google.common.hash.Hashing;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
-import java.util.HexFormat;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import org.apache.commons.lang3.StringUtils;
@@ -54,11 +52,9 @@ public final class ServiceNames {
     }
 
     private static String hash(String alias) {
-        try {
-            byte[] digest = MessageDigest.getInstance("SHA-256").digest(alias.getBytes(StandardCharsets.UTF_8));
-            return HexFormat.of().formatHex(digest, 0, HASH_BYTES);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException(e);
-        }
+        return Hashing.sha256()
+                .hashString(alias, StandardCharsets.UTF_8)
+                .toString()
+                .substring(0, 2 * HASH_BYTES);
     }
 }

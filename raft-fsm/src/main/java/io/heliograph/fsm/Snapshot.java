@@ -1,5 +1,6 @@
 package io.heliograph.fsm;
 
+import com.google.common.hash.Hashing;
 import io.heliograph.command.KnownStore;
 import io.heliograph.command.failover.FailoverRestrictions.Pause;
 import io.heliograph.format.RecordCodec;
@@ -8,8 +9,6 @@ import io.heliograph.kv.Entry;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Map;
 
@@ -154,11 +153,6 @@ record Snapshot(GroupState group, List<StoredWriteSet> writeSets, List<Registere
     }
 
     private static long hash(byte[] bytes) {
-        try {
-            return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(bytes))
-                    .getLong();
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
-        }
+        return ByteBuffer.wrap(Hashing.sha256().hashBytes(bytes).asBytes()).getLong();
     }
 }

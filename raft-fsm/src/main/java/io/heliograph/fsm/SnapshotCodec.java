@@ -1,10 +1,10 @@
 package io.heliograph.fsm;
 
+import com.google.common.hash.Hashing;
 import io.heliograph.command.FormatLevel;
 import io.heliograph.format.FormatException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import java.util.zip.CRC32C;
 
 /**
  * Frames a {@link Snapshot}: the letters {@code HGSP}, the {@link FormatLevel} of the group, the message, and the
@@ -66,8 +66,6 @@ final class SnapshotCodec {
     }
 
     private static int crc(byte[] bytes, int length) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, 0, length);
-        return (int) crc.getValue();
+        return Hashing.crc32c().hashBytes(bytes, 0, length).asInt();
     }
 }

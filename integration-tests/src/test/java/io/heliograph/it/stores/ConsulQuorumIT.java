@@ -104,7 +104,7 @@ class ConsulQuorumIT {
         int stale = 0;
         for (int i = 1; i <= 100; i++) {
             WriteSet set = new WriteSet(Revision.of(1, i), List.of(new Entry("dns", "db:3306")))
-                    .withService(new MasterService("dns-master", "dns", "10.0.0." + i, 3306));
+                    .withService(new MasterService("dns-master", List.of(), "dns", "10.0.0." + i, 3306));
             assertThat(store.deliver(List.of(set)).get(0)).isInstanceOf(StoreResult.Delivered.class);
             for (ConsulServer server : consul.servers()) {
                 stale += server.lookUp("dns-master.service.consul").equals(List.of("10.0.0." + i)) ? 0 : 1;

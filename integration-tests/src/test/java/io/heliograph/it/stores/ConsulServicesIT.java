@@ -89,7 +89,7 @@ class ConsulServicesIT {
         return new WriteSet(
                         Revision.of(1, counter),
                         List.of(new Entry(head, address + ":3306"), new Entry(head + "/port", "3306")))
-                .withService(new MasterService(alias + "-master", alias, address, 3306));
+                .withService(new MasterService(alias + "-master", List.of(), alias, address, 3306));
     }
 
     private StoreResult deliver(WriteSet set) {
@@ -123,7 +123,7 @@ class ConsulServicesIT {
 
         WriteSet deletion = WriteSet.deletion(
                         Revision.of(1, 4), master("orders", 3, "").keys())
-                .withService(new MasterService("orders-master", "orders", "", 0));
+                .withService(new MasterService("orders-master", List.of(), "orders", "", 0));
         assertThat(deliver(deletion)).isInstanceOf(StoreResult.Delivered.class);
         assertThat(addresses("orders-master")).isEmpty();
         assertThat(consul.get("mysql/master/orders")).isEmpty();
@@ -337,12 +337,12 @@ class ConsulServicesIT {
         String first = WriteSets.collidingAliases().get(0);
         String second = WriteSets.collidingAliases().get(1);
         String name = ServiceNames.of(ServiceNames.DEFAULT, second);
-        deliver(master(first, 1, "10.0.0.1").withService(new MasterService(name, first, "10.0.0.1", 3306)));
+        deliver(master(first, 1, "10.0.0.1").withService(new MasterService(name, List.of(), first, "10.0.0.1", 3306)));
 
         try (ConsulStoreAdapter restarted = open()) {
             for (ConsulStoreAdapter adapter : List.of(store, restarted)) {
-                adapter.repair(List.of(
-                        master(second, 2, "10.0.0.2").withService(new MasterService(name, second, "10.0.0.2", 3306))));
+                adapter.repair(List.of(master(second, 2, "10.0.0.2")
+                        .withService(new MasterService(name, List.of(), second, "10.0.0.2", 3306))));
                 assertThat(addresses(name)).containsExactly("10.0.0.1:3306");
                 assertThat(adapter.serviceProblem()).contains("belongs to the cluster " + first);
             }
@@ -355,7 +355,7 @@ class ConsulServicesIT {
         WriteSet first = master("orders", 1, "10.0.0.1");
         deliver(first);
         deliver(master("colliding", 2, "10.0.0.2")
-                .withService(new MasterService("orders-master", "colliding", "10.0.0.2", 3306)));
+                .withService(new MasterService("orders-master", List.of(), "colliding", "10.0.0.2", 3306)));
         assertThat(store.serviceProblem()).contains("rename colliding");
 
         WriteSet renamed = master("billing", 3, "10.0.0.2");

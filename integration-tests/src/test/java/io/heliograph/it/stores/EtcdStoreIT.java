@@ -33,7 +33,8 @@ class EtcdStoreIT extends ServerStoreContract {
 
     @Override
     StoreAdapter open(Owner owner, Duration timeout) {
-        return EtcdStoreAdapter.open(new EtcdSettings("test", owner, etcd.url(), timeout));
+        return EtcdStoreAdapter.open(
+                new EtcdSettings("test", owner, List.of(etcd.url()), "/", null, null, null, timeout));
     }
 
     @Override

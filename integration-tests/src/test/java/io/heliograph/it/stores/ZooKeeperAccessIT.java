@@ -129,8 +129,12 @@ class ZooKeeperAccessIT {
             assertThat(store.read("")).isEmpty();
             assertThat(store.deliver(List.of(set))).containsExactly(new StoreResult.Fenced(new Revision(8)));
         }
-        try (StoreAdapter other = ZooKeeperStoreAdapter.open(
-                new ZooKeeperSettings("test", new Owner("payments"), server.connectString() + root, LONG_TIMEOUT))) {
+        try (StoreAdapter other = ZooKeeperStoreAdapter.open(new ZooKeeperSettings(
+                "test",
+                new Owner("payments"),
+                server.connectString() + root,
+                ZooKeeperAccessSettings.OPEN,
+                LONG_TIMEOUT))) {
             assertThatThrownBy(other::adopt).isInstanceOf(StoreException.class).hasMessageContaining("NOAUTH");
         }
     }

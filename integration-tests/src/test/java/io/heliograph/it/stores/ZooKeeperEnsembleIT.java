@@ -11,6 +11,7 @@ import io.heliograph.kv.Owner;
 import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreResult;
 import io.heliograph.kv.WriteSet;
+import io.heliograph.kv.zookeeper.ZooKeeperAccessSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperStoreAdapter;
 import io.heliograph.testing.Patience;
@@ -60,7 +61,8 @@ class ZooKeeperEnsembleIT {
     }
 
     private static StoreAdapter open(String connect) {
-        return ZooKeeperStoreAdapter.open(new ZooKeeperSettings("test", new Owner("orders"), connect, TIMEOUT));
+        return ZooKeeperStoreAdapter.open(
+                new ZooKeeperSettings("test", new Owner("orders"), connect, ZooKeeperAccessSettings.OPEN, TIMEOUT));
     }
 
     private static void assertDelivered(StoreAdapter store, WriteSet set) {

@@ -9,6 +9,7 @@ import io.heliograph.kv.StoreAdapter;
 import io.heliograph.kv.StoreException;
 import io.heliograph.kv.StoredEntry;
 import io.heliograph.kv.WriteSet;
+import io.heliograph.kv.zookeeper.ZooKeeperAccessSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperStoreAdapter;
 import java.nio.charset.StandardCharsets;
@@ -43,8 +44,8 @@ class ZooKeeperStoreIT extends ServerStoreContract {
     }
 
     private StoreAdapter open(String root, Owner owner, Duration timeout) {
-        return ZooKeeperStoreAdapter.open(
-                new ZooKeeperSettings("test", owner, zooKeeper.connectString() + root, timeout));
+        return ZooKeeperStoreAdapter.open(new ZooKeeperSettings(
+                "test", owner, zooKeeper.connectString() + root, ZooKeeperAccessSettings.OPEN, timeout));
     }
 
     @Override
@@ -138,8 +139,8 @@ class ZooKeeperStoreIT extends ServerStoreContract {
     void when_a_server_is_replaced_by_an_empty_one_then_everything_can_be_delivered_again() throws Exception {
         List<WriteSet> all = batch(20, 5);
         try (ZooKeeperServer first = ZooKeeperServer.start();
-                StoreAdapter store = ZooKeeperStoreAdapter.open(
-                        new ZooKeeperSettings("test", OWNER, first.connectString(), TIMEOUT))) {
+                StoreAdapter store = ZooKeeperStoreAdapter.open(new ZooKeeperSettings(
+                        "test", OWNER, first.connectString(), ZooKeeperAccessSettings.OPEN, TIMEOUT))) {
             Awaitility.await().atMost(RECOVERY).until(() -> store.deliver(all).stream()
                     .allMatch(CURRENT::equals));
             first.stop();

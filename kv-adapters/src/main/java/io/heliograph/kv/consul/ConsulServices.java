@@ -3,6 +3,7 @@ package io.heliograph.kv.consul;
 import static io.heliograph.kv.consul.ConsulTransaction.quoted;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.Lists;
 import io.heliograph.kv.ErrorMessages;
 import io.heliograph.kv.MasterService;
 import io.heliograph.kv.Owner;
@@ -195,8 +196,8 @@ final class ConsulServices {
         boolean isRenaming =
                 free.stream().anyMatch(service -> !now.ours.oldName(service).isEmpty());
         int chunk = ConsulTransaction.MAX_OPERATIONS / (isRenaming ? 2 : 1);
-        for (int from = 0; from < free.size(); from += chunk) {
-            checkPermission(free.subList(from, Math.min(free.size(), from + chunk)), now.ours);
+        for (List<String> part : Lists.partition(free, chunk)) {
+            checkPermission(part, now.ours);
         }
     }
 

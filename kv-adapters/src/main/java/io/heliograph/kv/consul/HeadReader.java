@@ -1,5 +1,6 @@
 package io.heliograph.kv.consul;
 
+import com.google.common.collect.Lists;
 import com.orbitz.consul.model.kv.Value;
 import io.heliograph.kv.Deadline;
 import io.heliograph.kv.ReadBudget;
@@ -52,8 +53,7 @@ final class HeadReader {
     }
 
     private static HeadReader readAll(HeadReader reader, List<String> keys) throws ReadFailure {
-        for (int from = 0; from < keys.size(); from += ConsulTransaction.MAX_OPERATIONS) {
-            List<String> part = keys.subList(from, Math.min(keys.size(), from + ConsulTransaction.MAX_OPERATIONS));
+        for (List<String> part : Lists.partition(keys, ConsulTransaction.MAX_OPERATIONS)) {
             reader.readOneByOne(part.size() == 1 ? part : reader.readTogether(part));
         }
         return reader;

@@ -35,11 +35,6 @@ public record EtcdSettings(
         checkPrefix(prefix);
     }
 
-    /** Without authentication, and with the prefix {@code /}. */
-    public EtcdSettings(String name, Owner owner, String endpoint, Duration timeout) {
-        this(name, owner, List.of(endpoint), "/", null, null, null, timeout);
-    }
-
     /** @throws IllegalArgumentException unless these are one or more URLs with a host, a port and the same scheme */
     public static void checkEndpoints(List<String> endpoints) {
         if (endpoints.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.heliograph.kv.jdbc;
 
+import com.google.common.collect.Lists;
 import io.heliograph.kv.Fences;
 import io.heliograph.kv.Limits;
 import io.heliograph.kv.Owner;
@@ -104,8 +105,7 @@ final class KvTable {
     Optional<List<StoredEntry>> readKeys(Connection connection, List<String> keys) throws SQLException {
         ReadBudget budget = new ReadBudget();
         List<StoredEntry> found = new ArrayList<>();
-        for (int from = 0; from < keys.size(); from += FETCH_ROWS) {
-            List<String> part = keys.subList(from, Math.min(keys.size(), from + FETCH_ROWS));
+        for (List<String> part : Lists.partition(keys, FETCH_ROWS)) {
             select(connection, selectAll + " where store_key in ", part, row -> {
                 StoredEntry entry = entry(row);
                 if (budget.take(entry)) {

@@ -1,5 +1,6 @@
 package io.heliograph.kv.zookeeper;
 
+import com.google.common.collect.Lists;
 import io.heliograph.kv.Deadline;
 import io.heliograph.kv.ReadBudget;
 import io.heliograph.kv.ReadLimitExceededException;
@@ -67,9 +68,9 @@ final class TreeReader {
         List<Subtree> level = prefix.isEmpty() ? top() : List.of(new Subtree(prefix, closest(fencesAbove(prefix))));
         while (!level.isEmpty()) {
             List<Subtree> next = new ArrayList<>();
-            for (int from = 0; from < level.size(); from += NODES_PER_STEP) {
+            for (List<String> part : Lists.partition(level, NODES_PER_STEP)) {
                 nextStep();
-                next.addAll(readLevel(level.subList(from, Math.min(level.size(), from + NODES_PER_STEP))));
+                next.addAll(readLevel(part));
             }
             level = next;
         }
@@ -79,11 +80,9 @@ final class TreeReader {
     /** Reads the existing keys among {@code keys}. */
     List<StoredEntry> readKeys(List<String> keys) throws EnsembleUnavailableException, StoreException {
         check(AsyncResponse.sync(client, paths.top()).code(deadline));
-        for (int from = 0; from < keys.size(); from += KEYS_PER_STEP) {
+        for (List<String> part : Lists.partition(keys, KEYS_PER_STEP)) {
             nextStep();
-            List<KeyRead> reads = keys.subList(from, Math.min(keys.size(), from + KEYS_PER_STEP)).stream()
-                    .map(this::startKey)
-                    .toList();
+            List<KeyRead> reads = part.stream().map(this::startKey).toList();
             for (KeyRead read : reads) {
                 add(read.key(), read.value(), closest(read.fences()));
             }
@@ -120,9 +119,9 @@ final class TreeReader {
         List<String> level = List.of(paths.fences());
         while (!level.isEmpty()) {
             List<String> next = new ArrayList<>();
-            for (int from = 0; from < level.size(); from += NODES_PER_STEP) {
+            for (List<String> part : Lists.partition(level, NODES_PER_STEP)) {
                 nextStep();
-                for (FenceRead read : startFences(level.subList(from, Math.min(level.size(), from + NODES_PER_STEP)))) {
+                for (FenceRead read : startFences(part)) {
                     check(read.fence().code(deadline));
                     Znode fence = read.fence().value(deadline);
                     highest = fence != null && fence.revision().isNewerThan(highest) ? fence.revision() : highest;

@@ -6,7 +6,6 @@ import io.heliograph.kv.Owner;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.ACL;
 
 /**
@@ -22,11 +21,6 @@ record ZnodePaths(String root, List<ACL> acl) {
 
     ZnodePaths {
         acl = List.copyOf(acl);
-    }
-
-    /** With an ACL that allows everything to everyone. */
-    ZnodePaths(String root) {
-        this(root, ZooDefs.Ids.OPEN_ACL_UNSAFE);
     }
 
     String value(String key) {

@@ -25,9 +25,4 @@ public record ZooKeeperSettings(
             throw new IllegalArgumentException("store '" + name + "': the timeout must be at least 1 ms");
         }
     }
-
-    /** Without login and TLS. */
-    public ZooKeeperSettings(String name, Owner owner, String connect, Duration timeout) {
-        this(name, owner, connect, ZooKeeperAccessSettings.OPEN, timeout);
-    }
 }

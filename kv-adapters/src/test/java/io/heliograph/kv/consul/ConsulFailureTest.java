@@ -62,7 +62,7 @@ class ConsulFailureTest {
                 }
             });
         }
-        WriteSet set = set("a").withService(new MasterService("a-master", "a", "10.0.0.2", 3306));
+        WriteSet set = set("a").withService(new MasterService("a-master", List.of(), "a", "10.0.0.2", 3306));
         assertThat(deliverInTime(set)).isInstanceOf(StoreResult.Delivered.class);
     }
 

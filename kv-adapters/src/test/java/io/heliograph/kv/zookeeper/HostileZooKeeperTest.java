@@ -83,7 +83,12 @@ class HostileZooKeeperTest {
                     }
                 })
                 .start();
-        return new ZooKeeperSettings("test", new Owner("orders"), "127.0.0.1:" + server.getLocalPort(), TIMEOUT);
+        return new ZooKeeperSettings(
+                "test",
+                new Owner("orders"),
+                "127.0.0.1:" + server.getLocalPort(),
+                ZooKeeperAccessSettings.OPEN,
+                TIMEOUT);
     }
 
     private static ReplyHeader ok(int xid) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 class WritePlanTest {
 
-    private static final ZnodePaths PATHS = new ZnodePaths("");
+    private static final ZnodePaths PATHS = new ZnodePaths("", ZooDefs.Ids.OPEN_ACL_UNSAFE);
 
     @Test
     void when_no_node_exists_then_parents_are_created_first_and_values_in_order() {
@@ -49,7 +49,8 @@ class WritePlanTest {
 
     @Test
     void when_there_is_a_root_then_all_nodes_are_below_it() {
-        WritePlan plan = WritePlan.of(set("a"), new ZnodePaths("/x/y"), null, Set.of("/x/y/a"));
+        WritePlan plan =
+                WritePlan.of(set("a"), new ZnodePaths("/x/y", ZooDefs.Ids.OPEN_ACL_UNSAFE), null, Set.of("/x/y/a"));
 
         assertThat(plan.parents()).containsExactly("/x", "/x/y", "/x/y/heliograph", "/x/y/heliograph/fence");
         assertThat(describe(plan)).containsExactly("create /x/y/heliograph/fence/a", "create /x/y/a");
@@ -91,7 +92,8 @@ class WritePlanTest {
         assertThat(PATHS.isReserved("heliograph/owner")).isTrue();
         assertThat(PATHS.isReserved("heliographs/a")).isFalse();
         assertThat(PATHS.isReserved("zookeeper/quota")).isTrue();
-        assertThat(new ZnodePaths("/x").isReserved("zookeeper/quota")).isFalse();
+        assertThat(new ZnodePaths("/x", ZooDefs.Ids.OPEN_ACL_UNSAFE).isReserved("zookeeper/quota"))
+                .isFalse();
     }
 
     private static WriteSet set(String... keys) {

@@ -58,6 +58,7 @@ class ZooKeeperUnavailableTest {
     }
 
     private static ZooKeeperStoreAdapter open(String connect) {
-        return ZooKeeperStoreAdapter.open(new ZooKeeperSettings("test", new Owner("orders"), connect, TIMEOUT));
+        return ZooKeeperStoreAdapter.open(
+                new ZooKeeperSettings("test", new Owner("orders"), connect, ZooKeeperAccessSettings.OPEN, TIMEOUT));
     }
 }

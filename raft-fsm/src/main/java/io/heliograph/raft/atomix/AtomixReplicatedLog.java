@@ -1,5 +1,6 @@
 package io.heliograph.raft.atomix;
 
+import com.google.common.primitives.Longs;
 import io.atomix.utils.concurrent.SingleThreadContext;
 import io.atomix.utils.concurrent.ThreadContext;
 import io.heliograph.raft.CommitOutcome;
@@ -271,8 +272,9 @@ public final class AtomixReplicatedLog implements ReplicatedLog, FoundingProcedu
         String group = member.group().subject();
         network.serve(group + APPEND, request -> execute(opened, APPEND, request));
         network.serve(group + CHANGE, request -> execute(opened, CHANGE, request));
-        network.serve(group + BARRIER, request -> commitBarrier(number(request)).thenApply(AtomixReplicatedLog::bytes));
-        network.serve(group + COMMITTED, request -> leaderCommit(opened).thenApply(AtomixReplicatedLog::bytes));
+        network.serve(group + BARRIER, request -> commitBarrier(Longs.fromByteArray(request))
+                .thenApply(Longs::toByteArray));
+        network.serve(group + COMMITTED, request -> leaderCommit(opened).thenApply(Longs::toByteArray));
         network.serve(
                 group + TRANSFER, request -> opened.transferLeadership(new String(request, StandardCharsets.UTF_8))
                         .thenApply(done -> new byte[0]));
@@ -548,8 +550,12 @@ public final class AtomixReplicatedLog implements ReplicatedLog, FoundingProcedu
         }
         CompletableFuture<Long> index = leader.equals(settings.self())
                 ? onLeader.apply(opened)
-                : network.send(leader, identity.group().subject() + kind, bytes(timeout.toMillis()), timeout)
-                        .thenApply(AtomixReplicatedLog::number);
+                : network.send(
+                                leader,
+                                identity.group().subject() + kind,
+                                Longs.toByteArray(timeout.toMillis()),
+                                timeout)
+                        .thenApply(Longs::fromByteArray);
         return index.thenCompose(committed -> applied.await(committed, timeout));
     }
 
@@ -575,14 +581,6 @@ public final class AtomixReplicatedLog implements ReplicatedLog, FoundingProcedu
         return leader.identity().committed().term() == status.term()
                 ? CompletableFuture.completedFuture(status.commitIndex())
                 : commitBarrier(settings.electionTimeout().toMillis());
-    }
-
-    private static byte[] bytes(long number) {
-        return ByteBuffer.allocate(Long.BYTES).putLong(number).array();
-    }
-
-    private static long number(byte[] bytes) {
-        return ByteBuffer.wrap(bytes).getLong();
     }
 
     @Override

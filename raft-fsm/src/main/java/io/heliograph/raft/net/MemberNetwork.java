@@ -52,12 +52,6 @@ public final class MemberNetwork implements MemberMessaging {
         this.server = new PeerServer(shared, this::addressOf, services);
     }
 
-    /** As {@link #open(String, String, String, Map, TlsFiles)}, without TLS. */
-    public static MemberNetwork open(String groupName, String self, String listen, Map<String, String> members)
-            throws IOException {
-        return open(groupName, self, listen, members, null);
-    }
-
     /**
      * Opens the network and listens for connections.
      *

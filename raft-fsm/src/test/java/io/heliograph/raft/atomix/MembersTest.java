@@ -221,8 +221,8 @@ class MembersTest {
 
             group.start("a");
 
-            try (MemberNetwork removed =
-                    MemberNetwork.open("test", "c", group.addresses.get("c"), Map.of("a", group.addresses.get("a")))) {
+            try (MemberNetwork removed = MemberNetwork.open(
+                    "test", "c", group.addresses.get("c"), Map.of("a", group.addresses.get("a")), null)) {
                 assertThatThrownBy(() -> removed.send("a", Group.GROUP.subject(), new byte[0], LIMIT)
                                 .join())
                         .hasStackTraceContaining("'c' is not a member");

@@ -79,7 +79,7 @@ class SlowDiskTest {
                     settings,
                     files,
                     AtomixReplicatedLog.identity(settings, files),
-                    MemberNetwork.open("test", "a", address, group.addresses),
+                    MemberNetwork.open("test", "a", address, group.addresses, null),
                     new Group.Recorder(),
                     group.stops,
                     Group.BARRIER,

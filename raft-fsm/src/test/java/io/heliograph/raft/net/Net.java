@@ -25,7 +25,7 @@ final class Net {
 
     /** Opens a network that responds to {@code who} with its id. */
     static MemberNetwork open(String id, String listen, Map<String, String> members) throws IOException {
-        MemberNetwork network = MemberNetwork.open("test", id, listen, members);
+        MemberNetwork network = MemberNetwork.open("test", id, listen, members, null);
         serveWho(network, id);
         return network;
     }

@@ -2,6 +2,7 @@ package io.heliograph.daemon.node;
 
 import io.heliograph.raft.RaftStatus;
 import io.heliograph.raft.ReplicatedLog;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
@@ -31,11 +32,8 @@ public final class SnapshotScheduler implements AutoCloseable {
 
     private final ReplicatedLog log;
     private volatile Duration delay;
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(runnable -> {
-        Thread thread = new Thread(runnable, "snapshots");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService timer =
+            Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("snapshots", true));
     private final AtomicLong latestChange = new AtomicLong();
     private final AtomicBoolean scheduled = new AtomicBoolean();
 

@@ -1,5 +1,7 @@
 package io.heliograph.core.auth;
 
+import com.google.common.hash.Hashing;
+import com.google.common.primitives.Bytes;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
@@ -109,13 +111,9 @@ public final class SecretHash {
     }
 
     private static byte[] digest(byte[] salt, String secret) {
-        try {
-            MessageDigest digest = MessageDigest.getInstance("SHA-256");
-            digest.update(salt);
-            return digest.digest(secret.getBytes(StandardCharsets.UTF_8));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every Java runtime provides SHA-256", e);
-        }
+        return Hashing.sha256()
+                .hashBytes(Bytes.concat(salt, secret.getBytes(StandardCharsets.UTF_8)))
+                .asBytes();
     }
 
     private static byte[] stretch(byte[] salt, int rounds, String password) {

@@ -3,6 +3,7 @@ package io.heliograph.core.delivery;
 import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.kv.Revision;
 import io.heliograph.raft.ReplicatedLog;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -33,13 +34,7 @@ public final class CatchUpBarrier implements AutoCloseable {
 
     /** Discards tasks after {@link #close}, because the log can still report a gap then. */
     private final ScheduledExecutorService executor = new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-                Thread thread = new Thread(task, "catch-up");
-                thread.setDaemon(true);
-                return thread;
-            },
-            new ThreadPoolExecutor.DiscardPolicy());
+            1, new DefaultThreadFactory("catch-up", true), new ThreadPoolExecutor.DiscardPolicy());
 
     /**
      * @param state the state that {@code log} applies its entries to

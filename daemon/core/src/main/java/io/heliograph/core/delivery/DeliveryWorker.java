@@ -1,5 +1,7 @@
 package io.heliograph.core.delivery;
 
+import static com.google.common.collect.Comparators.max;
+
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.layout.KeyLayout;
 import io.heliograph.fsm.DesiredState;
@@ -550,10 +552,6 @@ final class DeliveryWorker {
         return max(backoff.next(), requested.compareTo(PARKED_PAUSE) > 0 ? PARKED_PAUSE : requested);
     }
 
-    private static Duration max(Duration a, Duration b) {
-        return a.compareTo(b) > 0 ? a : b;
-    }
-
     /**
      * Evaluates a response of the store.
      *
@@ -774,9 +772,5 @@ final class DeliveryWorker {
                 drift.sinceVerified(),
                 error,
                 !isStandbyActive && store.quorum().isBlank());
-    }
-
-    private static Revision max(Revision a, Revision b) {
-        return a.isNewerThan(b) ? a : b;
     }
 }

@@ -38,11 +38,6 @@ final class QuorumLoss {
         this.catchUp = catchUp;
     }
 
-    /** Returns an instance that never blanks the keys. */
-    static QuorumLoss ignored() {
-        return new QuorumLoss("", Duration.ZERO, () -> Duration.ZERO, new CatchUp());
-    }
-
     /** Re-evaluates the quorum. Returns whether the masters must be written again. */
     boolean hasChanged() {
         if (!isEnabled()) {

@@ -1,5 +1,6 @@
 package io.heliograph.core.delivery;
 
+import com.google.common.collect.Lists;
 import io.heliograph.command.Command;
 import io.heliograph.core.layout.KeyLayout;
 import io.heliograph.fsm.DesiredState;
@@ -39,8 +40,8 @@ record StoredMasters(StoreWithLayout store, String prefix, long epoch) {
     void blank() throws StoreException {
         List<String> heads = List.copyOf(candidates());
         String problem = "";
-        for (int from = 0; from < heads.size(); from += DeliveryWorker.BATCH) {
-            List<WriteSet> batch = blanks(heads.subList(from, Math.min(heads.size(), from + DeliveryWorker.BATCH)));
+        for (List<String> part : Lists.partition(heads, DeliveryWorker.BATCH)) {
+            List<WriteSet> batch = blanks(part);
             for (StoreResult result :
                     batch.isEmpty() ? List.<StoreResult>of() : store.adapter().repair(batch)) {
                 // fenced: the keys were deleted or reused since, or the store belongs to a later group

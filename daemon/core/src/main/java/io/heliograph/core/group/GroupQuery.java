@@ -2,6 +2,7 @@ package io.heliograph.core.group;
 
 import io.heliograph.raft.GroupMember;
 import io.heliograph.raft.ReplicatedLog;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -55,11 +56,12 @@ public final class GroupQuery<Q, A> {
 
     private static ThreadPoolExecutor executor() {
         ThreadPoolExecutor executor = new ThreadPoolExecutor(
-                THREADS, THREADS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), runnable -> {
-                    Thread thread = new Thread(runnable, "group-query");
-                    thread.setDaemon(true);
-                    return thread;
-                });
+                THREADS,
+                THREADS,
+                10,
+                TimeUnit.SECONDS,
+                new LinkedBlockingQueue<>(),
+                new DefaultThreadFactory("group-query", true));
         executor.allowCoreThreadTimeOut(true);
         return executor;
     }

@@ -27,6 +27,7 @@ import io.heliograph.kv.jdbc.JdbcStoreAdapter;
 import io.heliograph.kv.kubernetes.KubernetesStoreAdapter;
 import io.heliograph.kv.zookeeper.ZooKeeperSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperStoreAdapter;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -86,11 +87,7 @@ public final class StoreManager implements AutoCloseable {
                 SCANNER_IDLE_SECONDS,
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(), // Contains at most one scan per store
-                runnable -> {
-                    Thread thread = new Thread(runnable, "drift-scan");
-                    thread.setDaemon(true);
-                    return thread;
-                });
+                new DefaultThreadFactory("drift-scan", true));
         scanner.allowCoreThreadTimeOut(true);
         return scanner;
     }

@@ -30,7 +30,13 @@ class LayoutChangeTest {
         KeyLayout layout = KeyLayout.of(Optional.of(Map.of("db/{alias}", value)), Optional.empty(), "mysql/master");
         DeliveryWorker worker = new DeliveryWorker(
                 new StoreWithLayout(
-                        "consul", "fake", store, layout, state::desired, QuorumLoss.ignored(), new CatchUp()),
+                        "consul",
+                        "fake",
+                        store,
+                        layout,
+                        state::desired,
+                        new QuorumLoss("", Duration.ZERO, () -> Duration.ZERO, new CatchUp()),
+                        new CatchUp()),
                 new DriftSettings(policy, MINUTE),
                 () -> FakeStore.OWNER,
                 new Attempts(),

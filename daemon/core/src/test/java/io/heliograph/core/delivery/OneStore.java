@@ -4,6 +4,7 @@ import io.heliograph.core.fakes.FakeClock;
 import io.heliograph.core.fakes.FakeStore;
 import io.heliograph.core.fakes.StateMachineFixture;
 import io.heliograph.core.layout.KeyLayout;
+import java.time.Duration;
 import java.util.Random;
 
 /** A worker with a fake store, the state that it delivers, and a clock. */
@@ -22,7 +23,13 @@ final class OneStore {
     OneStore(KeyLayout layout, DriftSettings drift) {
         worker = new DeliveryWorker(
                 new StoreWithLayout(
-                        "consul", "fake", store, layout, state::desired, QuorumLoss.ignored(), new CatchUp()),
+                        "consul",
+                        "fake",
+                        store,
+                        layout,
+                        state::desired,
+                        new QuorumLoss("", Duration.ZERO, () -> Duration.ZERO, new CatchUp()),
+                        new CatchUp()),
                 drift,
                 () -> FakeStore.OWNER,
                 metrics,

@@ -102,7 +102,7 @@ final class SimulatedStore {
                         store,
                         LAYOUTS.get(layout),
                         node::desired,
-                        QuorumLoss.ignored(),
+                        new QuorumLoss("", Duration.ZERO, () -> Duration.ZERO, new CatchUp()),
                         new CatchUp()),
                 drift,
                 () -> FakeStore.OWNER,

@@ -58,7 +58,8 @@ class KeyLayoutTest {
         KeyLayout layout = KeyLayout.CLASSIC.withServices(PREFIX, ServiceTemplate.DEFAULT);
 
         assertThat(layout.arrange(ORDERS).orElseThrow())
-                .isEqualTo(ORDERS.withService(new MasterService("orders-master", "orders", "10.0.0.1", 3306)));
+                .isEqualTo(
+                        ORDERS.withService(new MasterService("orders-master", List.of(), "orders", "10.0.0.1", 3306)));
         assertThat(layout.arrange(WriteSet.deletion(REVISION, ORDERS.keys()))
                         .orElseThrow()
                         .service()

@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Threads:</b> any; every method blocks for up to several seconds while it queries the servers.
  */
-public final class AutoFailoverSetup {
+public record AutoFailoverSetup(ReparentPlanner planner, LiveController controller, Supplier<ReplicatedState> state) {
 
     private static final String FORCE = "; to proceed anyway, add --force";
 
@@ -59,16 +59,6 @@ public final class AutoFailoverSetup {
      * maintenance ends.
      */
     private static final long AFTER_ALL_MAINTENANCE = Long.MAX_VALUE;
-
-    private final ReparentPlanner planner;
-    private final LiveController controller;
-    private final Supplier<ReplicatedState> state;
-
-    AutoFailoverSetup(ReparentPlanner planner, LiveController controller, Supplier<ReplicatedState> state) {
-        this.planner = planner;
-        this.controller = controller;
-        this.state = state;
-    }
 
     /**
      * Checks the requirements of automatic failover, and commits the settings if they are met. Then waits, for at most

@@ -1,8 +1,8 @@
 package io.heliograph.raft.atomix.log;
 
+import com.google.common.hash.Hashing;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /** A small file that detects damage. Big-endian: the letters {@code HGRF}, int CRC32C of the body, the body. */
@@ -47,8 +47,6 @@ public final class ChecksummedFile {
     }
 
     static int crc(byte[] bytes) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes);
-        return (int) crc.getValue();
+        return Hashing.crc32c().hashBytes(bytes).asInt();
     }
 }

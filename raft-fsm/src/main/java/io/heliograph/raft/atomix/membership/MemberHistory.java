@@ -23,13 +23,7 @@ public final class MemberHistory {
      * @param index index of its log entry, 0 for the first list of the group
      * @param members members by id
      */
-    public record MemberList(long index, SortedMap<String, GroupMember> members) {
-
-        /** Number of voters that form a majority. */
-        public int quorum() {
-            return (int) members.values().stream().filter(GroupMember::voting).count() / 2 + 1;
-        }
-    }
+    public record MemberList(long index, SortedMap<String, GroupMember> members) {}
 
     private final NavigableMap<Long, SortedMap<String, GroupMember>> lists = new TreeMap<>();
 

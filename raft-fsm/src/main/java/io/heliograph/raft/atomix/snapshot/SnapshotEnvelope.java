@@ -1,5 +1,6 @@
 package io.heliograph.raft.atomix.snapshot;
 
+import com.google.common.hash.Hashing;
 import io.heliograph.raft.CorruptLogException;
 import io.heliograph.raft.atomix.log.DurableFiles;
 import io.heliograph.raft.atomix.log.DurableLog;
@@ -9,7 +10,6 @@ import io.heliograph.raft.atomix.membership.MembersCodec;
 import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,9 +74,9 @@ public record SnapshotEnvelope(LogPosition position, MemberList members, Bytes a
     }
 
     private static int crc(byte[] bytes) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, HEADER_BYTES, bytes.length - HEADER_BYTES);
-        return (int) crc.getValue();
+        return Hashing.crc32c()
+                .hashBytes(bytes, HEADER_BYTES, bytes.length - HEADER_BYTES)
+                .asInt();
     }
 
     /** Reads the snapshot of a stopped node, null if there is none. */

@@ -50,8 +50,8 @@ final class ForgedPeers implements AutoCloseable {
         group.electionTimeout = Duration.ofSeconds(60);
         group.bootstrap("a");
         group.start("a");
-        peer = MemberNetwork.open("test", "b", group.addresses.get("b"), group.addresses);
-        other = MemberNetwork.open("test", "c", group.addresses.get("c"), group.addresses);
+        peer = MemberNetwork.open("test", "b", group.addresses.get("b"), group.addresses, null);
+        other = MemberNetwork.open("test", "c", group.addresses.get("c"), group.addresses, null);
     }
 
     void restart() throws Exception {

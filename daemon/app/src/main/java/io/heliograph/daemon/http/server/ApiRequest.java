@@ -48,11 +48,6 @@ public final class ApiRequest {
         }
     }
 
-    /** Path and query, encoded as received. */
-    public String target() {
-        return request.getHttpURI().getPathQuery();
-    }
-
     /** The decoded value of {@code {name}} in the route's pattern; empty when the pattern has no such name. */
     public String path(String name) {
         return pathValues.getOrDefault(name, "");

@@ -17,6 +17,7 @@ import io.heliograph.fsm.RegisteredCluster;
 import io.heliograph.fsm.StateMachine;
 import io.heliograph.raft.RaftStatus;
 import io.heliograph.raft.ReplicatedLog;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -69,11 +70,8 @@ public final class EventsApi implements AutoCloseable {
     private final Delivery delivery;
     private final HealthCollector health;
     private final Set<EventStream> streams = ConcurrentHashMap.newKeySet();
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(runnable -> {
-        Thread thread = new Thread(runnable, "events");
-        thread.setDaemon(true);
-        return thread;
-    });
+    private final ScheduledExecutorService timer =
+            Executors.newSingleThreadScheduledExecutor(new DefaultThreadFactory("events", true));
 
     // guarded by this, with all fields below
     private boolean closed;

@@ -106,9 +106,8 @@ class ApiServerTest {
                             request -> ApiResponse.text(
                                     200,
                                     request.path("a") + "|" + request.path("b") + "|"
-                                            + request.query("q").orElse("none") + "|" + request.target())));
-            assertThat(new Client(port).get("/x%20y/%C3%BC/z?q=%26%20+").body())
-                    .isEqualTo("x y|ü/z|&  |/x%20y/%C3%BC/z?q=%26%20+");
+                                            + request.query("q").orElse("none"))));
+            assertThat(new Client(port).get("/x%20y/%C3%BC/z?q=%26%20+").body()).isEqualTo("x y|ü/z|&  ");
         }
     }
 

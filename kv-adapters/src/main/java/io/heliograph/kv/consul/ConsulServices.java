@@ -196,7 +196,7 @@ final class ConsulServices {
         boolean isRenaming =
                 free.stream().anyMatch(service -> !now.ours.oldName(service).isEmpty());
         int chunk = ConsulTransaction.MAX_OPERATIONS / (isRenaming ? 2 : 1);
-        for (List<String> part : Lists.partition(free, chunk)) {
+        for (List<MasterService> part : Lists.partition(free, chunk)) {
             checkPermission(part, now.ours);
         }
     }

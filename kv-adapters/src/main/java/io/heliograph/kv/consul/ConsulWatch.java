@@ -1,15 +1,15 @@
 package io.heliograph.kv.consul;
 
+import com.google.common.collect.EvictingQueue;
+import com.google.common.collect.Queues;
 import io.heliograph.kv.ResumingWatch;
 import io.heliograph.kv.consul.ConsulHttp.KeyIndexes;
 import java.time.Duration;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -32,14 +32,7 @@ final class ConsulWatch {
 
     private final ConsulHttp http;
     /** Raft indexes of the adapter's latest transactions. */
-    private final Set<Long> ownIndexes = Collections.synchronizedSet(Collections.newSetFromMap(new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<Long, Boolean> eldest) {
-            return size() > MAX_OWN_INDEXES;
-        }
-    }));
+    private final Queue<Long> ownIndexes = Queues.synchronizedQueue(EvictingQueue.create(MAX_OWN_INDEXES));
 
     ConsulWatch(ConsulHttp http) {
         this.http = http;

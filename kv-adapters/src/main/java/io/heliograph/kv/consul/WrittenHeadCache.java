@@ -1,9 +1,10 @@
 package io.heliograph.kv.consul;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import io.heliograph.kv.Revision;
 import io.heliograph.kv.WriteSet;
 import io.heliograph.kv.consul.ConsulTransaction.PendingWrite;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,14 +23,8 @@ final class WrittenHeadCache {
 
     private record Written(long modifyIndex, Revision revision) {}
 
-    private final Map<String, Written> byHead = new LinkedHashMap<>(16, 0.75f, true) {
-        private static final long serialVersionUID = 1;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Written> eldest) {
-            return size() > MAX_HEADS;
-        }
-    };
+    private final Cache<String, Written> byHead =
+            CacheBuilder.newBuilder().concurrencyLevel(1).maximumSize(MAX_HEADS).build();
 
     /**
      * Remembers the heads of a transaction that Consul committed.
@@ -41,7 +36,7 @@ final class WrittenHeadCache {
             WriteSet set = write.set();
             Long index = modifyIndexes.get(set.head());
             if (set.isDeletion() || index == null || index == 0) {
-                byHead.remove(set.head());
+                byHead.invalidate(set.head());
             } else {
                 byHead.put(set.head(), new Written(index, set.revision()));
             }
@@ -49,7 +44,7 @@ final class WrittenHeadCache {
     }
 
     void forget(String head) {
-        byHead.remove(head);
+        byHead.invalidate(head);
     }
 
     /**
@@ -58,7 +53,7 @@ final class WrittenHeadCache {
      * @param service operations for the write set's service; empty for none
      */
     Optional<PendingWrite> prepare(WriteSet set, List<String> service) {
-        Written written = byHead.get(set.head());
+        Written written = byHead.getIfPresent(set.head());
         return written != null && set.revision().isNewerThan(written.revision())
                 ? Optional.of(PendingWrite.of(set, written.modifyIndex(), 0, service))
                 : Optional.empty();

@@ -68,7 +68,7 @@ final class TreeReader {
         List<Subtree> level = prefix.isEmpty() ? top() : List.of(new Subtree(prefix, closest(fencesAbove(prefix))));
         while (!level.isEmpty()) {
             List<Subtree> next = new ArrayList<>();
-            for (List<String> part : Lists.partition(level, NODES_PER_STEP)) {
+            for (List<Subtree> part : Lists.partition(level, NODES_PER_STEP)) {
                 nextStep();
                 next.addAll(readLevel(part));
             }

@@ -1,9 +1,9 @@
 package io.heliograph.core.auth;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.LinkedHashMap;
-import java.util.Map;
 
 /**
  * Rate limit for unauthenticated clients, applied for example to failed logins: after {@value #MAX_FAILURES} within a
@@ -21,14 +21,10 @@ public final class AddressLimiter {
     private record Failures(long sinceMillis, int count, boolean isLogged) {}
 
     private final InstantSource clock;
-    private final Map<String, Failures> byAddress = new LinkedHashMap<>(16, 0.75f, true) {
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Failures> eldest) {
-            return size() > MAX_ADDRESSES;
-        }
-    };
+    private final Cache<String, Failures> byAddress = CacheBuilder.newBuilder()
+            .concurrencyLevel(1)
+            .maximumSize(MAX_ADDRESSES)
+            .build();
 
     public AddressLimiter(InstantSource clock) {
         this.clock = clock;
@@ -41,7 +37,7 @@ public final class AddressLimiter {
      */
     public synchronized Duration begin(String address) {
         long now = clock.millis();
-        Failures before = byAddress.get(address);
+        Failures before = byAddress.getIfPresent(address);
         if (before == null || isOver(before, now)) {
             byAddress.put(address, new Failures(now, 1, false));
         } else if (before.count < MAX_FAILURES) {
@@ -59,16 +55,18 @@ public final class AddressLimiter {
 
     /** Removes an attempt that did not fail. */
     synchronized void undo(String address) {
-        byAddress.computeIfPresent(
-                address,
-                (same, failures) -> failures.count <= 1
-                        ? null
-                        : new Failures(failures.sinceMillis, failures.count - 1, failures.isLogged));
+        byAddress
+                .asMap()
+                .computeIfPresent(
+                        address,
+                        (same, failures) -> failures.count <= 1
+                                ? null
+                                : new Failures(failures.sinceMillis, failures.count - 1, failures.isLogged));
     }
 
     /** Whether to log this failure: true once per address and minute. */
     synchronized boolean shouldLog(String address) {
-        Failures failures = byAddress.get(address);
+        Failures failures = byAddress.getIfPresent(address);
         if (failures == null || failures.isLogged) {
             return false;
         }

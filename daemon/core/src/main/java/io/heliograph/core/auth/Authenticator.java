@@ -1,5 +1,7 @@
 package io.heliograph.core.auth;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
@@ -7,8 +9,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.Base64;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.LongAdder;
@@ -52,14 +52,10 @@ public final class Authenticator {
     private final Semaphore passwordChecks = new Semaphore(MAX_PASSWORD_CHECKS);
     private final Object passwordLock = new Object();
     private final SecretKeySpec fingerprintKey;
-    private final Map<String, CachedLogin> cachedLogins = new LinkedHashMap<>(16, 0.75f, true) {
-        private static final long serialVersionUID = 1L;
-
-        @Override
-        protected boolean removeEldestEntry(Map.Entry<String, CachedLogin> eldest) {
-            return size() > MAX_CACHED_LOGINS;
-        }
-    };
+    private final Cache<String, CachedLogin> cachedLogins = CacheBuilder.newBuilder()
+            .concurrencyLevel(1)
+            .maximumSize(MAX_CACHED_LOGINS)
+            .build();
 
     private Authenticator(@Nullable Supplier<Tokens> tokens, InstantSource clock) {
         this.tokens = tokens;
@@ -163,9 +159,7 @@ public final class Authenticator {
     }
 
     private void cache(String fingerprint, CachedLogin login) {
-        synchronized (cachedLogins) {
-            cachedLogins.put(fingerprint, login);
-        }
+        cachedLogins.put(fingerprint, login);
     }
 
     private static AuthenticatedCaller authenticateCertificate(String subject, Supplier<Tokens> current)
@@ -249,9 +243,7 @@ public final class Authenticator {
 
     /** The cached login for this header, if its token is unchanged. */
     private Optional<CachedLogin> cached(String fingerprint, Tokens known) {
-        synchronized (cachedLogins) {
-            return Optional.ofNullable(cachedLogins.get(fingerprint)).filter(login -> login.isValid(known));
-        }
+        return Optional.ofNullable(cachedLogins.getIfPresent(fingerprint)).filter(login -> login.isValid(known));
     }
 
     /** A keyed hash of the header, so that the cache does not hold secrets. */

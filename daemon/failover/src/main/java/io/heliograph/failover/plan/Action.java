@@ -113,4 +113,11 @@ public sealed interface Action {
     static List<Action> await(HostPort server, String text, Remedy remedy) {
         return List.of(new Action.Wait(new Blocker(Blocker.Kind.WAITING, server, server + " " + text, remedy)));
     }
+
+    static List<Run> runsAmong(List<Action> actions) {
+        return actions.stream()
+                .filter(Run.class::isInstance)
+                .map(Run.class::cast)
+                .toList();
+    }
 }

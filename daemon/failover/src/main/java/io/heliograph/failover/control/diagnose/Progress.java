@@ -118,14 +118,8 @@ final class Progress {
         this.context = context;
         this.probes = probes;
         this.cluster = cluster;
-        Moment now = context.moment();
-        proposedAt = now;
-        revisedAt = now;
-        withdrawnAt = now;
-        demotingSince = now;
-        changedAt = now;
-        incompleteSince = now;
-        comparedAt = now.plus(WARNING_INTERVAL.negated());
+        proposedAt = revisedAt = withdrawnAt = demotingSince = changedAt = incompleteSince = context.moment();
+        comparedAt = context.moment().plus(WARNING_INTERVAL.negated());
     }
 
     boolean hasProposal() {

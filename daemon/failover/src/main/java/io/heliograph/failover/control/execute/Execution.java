@@ -138,10 +138,7 @@ public final class Execution {
         if (reconciler.perform(cluster, actions)) {
             return;
         }
-        List<Action.Run> runs = actions.stream()
-                .filter(Action.Run.class::isInstance)
-                .map(Action.Run.class::cast)
-                .toList();
+        List<Action.Run> runs = Action.runsAmong(actions);
         noteBlocker(round, actions, runs);
 
         for (Action action : actions) {

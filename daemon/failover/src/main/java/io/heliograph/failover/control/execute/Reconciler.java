@@ -195,10 +195,7 @@ public final class Reconciler {
         if (perform(cluster, actions)) {
             return;
         }
-        List<Action.Run> runs = actions.stream()
-                .filter(Action.Run.class::isInstance)
-                .map(Action.Run.class::cast)
-                .toList();
+        List<Action.Run> runs = Action.runsAmong(actions);
         boolean isTimeCritical = runs.stream().anyMatch(run -> run.operation() instanceof Operation.DisconnectClients);
         Duration pause = runs.isEmpty() || isTimeCritical
                 ? POLL_INTERVAL

@@ -1,5 +1,7 @@
 package io.heliograph.failover.db.client;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import io.heliograph.failover.db.CommitStall;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.ServerStatus;
@@ -25,7 +27,6 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -161,16 +162,14 @@ public final class DatabaseProbe implements AutoCloseable {
     private final class SourceNames {
         private record Resolution(@Nullable InetAddress address, long nanos) {}
 
-        private final Map<String, Resolution> known = new LinkedHashMap<>(16, 0.75f, true) {
-            @Override
-            protected boolean removeEldestEntry(Map.Entry<String, Resolution> eldest) {
-                return size() > MAX_SOURCE_NAMES;
-            }
-        };
+        private final Cache<String, Resolution> known = CacheBuilder.newBuilder()
+                .concurrencyLevel(1)
+                .maximumSize(MAX_SOURCE_NAMES)
+                .build();
         private boolean isResolving;
 
         synchronized @Nullable InetAddress get(String name) {
-            Resolution cached = known.get(name);
+            Resolution cached = known.getIfPresent(name);
             if (!isResolving && (cached == null || System.nanoTime() - cached.nanos() > ADDRESS_TTL.toNanos())) {
                 isResolving = true;
                 sourceLookups.resolve(name, LOOKUP_TIMEOUT).whenComplete((found, failure) -> put(name, found));
@@ -179,7 +178,7 @@ public final class DatabaseProbe implements AutoCloseable {
         }
 
         private synchronized void put(String name, @Nullable List<InetAddress> found) {
-            Resolution last = known.get(name);
+            Resolution last = known.getIfPresent(name);
             InetAddress address = found != null ? found.get(0) : last == null ? null : last.address();
             known.put(name, new Resolution(address, System.nanoTime()));
             isResolving = false;

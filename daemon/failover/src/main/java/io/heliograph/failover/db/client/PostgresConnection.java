@@ -1,5 +1,6 @@
 package io.heliograph.failover.db.client;
 
+import com.google.common.hash.Hashing;
 import io.heliograph.net.HostPort;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -10,10 +11,8 @@ import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import javax.crypto.Mac;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
-import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -204,11 +203,7 @@ final class PostgresConnection extends SqlConnection {
     }
 
     private static byte[] hmac(byte[] key, byte[] message) {
-        return compute(() -> {
-            Mac mac = Mac.getInstance("HmacSHA256");
-            mac.init(new SecretKeySpec(key, "HmacSHA256"));
-            return mac.doFinal(message);
-        });
+        return Hashing.hmacSha256(key).hashBytes(message).asBytes();
     }
 
     // ---- messages

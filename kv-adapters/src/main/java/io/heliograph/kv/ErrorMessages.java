@@ -1,8 +1,10 @@
 package io.heliograph.kv;
 
+import com.google.common.collect.Iterables;
 import java.util.Objects;
 import java.util.function.Function;
 import org.apache.commons.lang3.StringUtils;
+import org.apache.commons.lang3.exception.ExceptionUtils;
 import org.jspecify.annotations.Nullable;
 
 /** Turns exceptions of client libraries into the one-line messages of {@link StoreResult}. */
@@ -31,14 +33,12 @@ public final class ErrorMessages {
      */
     public static String oneLine(Throwable failure, Function<Throwable, @Nullable String> messages) {
         StringBuilder line = new StringBuilder();
-        int depth = 0;
-        for (Throwable cause = failure; cause != null && depth < MAX_DEPTH; cause = cause.getCause()) {
+        for (Throwable cause : Iterables.limit(ExceptionUtils.getThrowableList(failure), MAX_DEPTH)) {
             String message = Objects.requireNonNullElse(
                     messages.apply(cause), cause.getClass().getSimpleName());
             if (line.indexOf(message) < 0) {
                 line.append(line.length() == 0 ? "" : ": ").append(message);
             }
-            depth++;
         }
         return oneLine(line.toString());
     }

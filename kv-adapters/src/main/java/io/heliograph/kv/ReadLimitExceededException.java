@@ -3,8 +3,6 @@ package io.heliograph.kv;
 /** A read found more than {@link StoreAdapter#MAX_READ_BYTES}. Reading fewer keys at a time still works. */
 public final class ReadLimitExceededException extends StoreException {
 
-    private static final long serialVersionUID = 1L;
-
     /**
      * @param store name of the store
      * @param keys describes the keys that were read, in the plural

@@ -3,8 +3,6 @@ package io.heliograph.kv;
 /** A store could not be read or adopted. The message is one line, names the store, and contains no secrets. */
 public class StoreException extends Exception {
 
-    private static final long serialVersionUID = 1L;
-
     public StoreException(String message) {
         super(message);
     }

@@ -6,8 +6,6 @@ package io.heliograph.command;
  */
 public final class UndecodableCommandException extends RuntimeException {
 
-    private static final long serialVersionUID = 1L;
-
     public UndecodableCommandException(String message) {
         super(message);
     }

@@ -5,8 +5,6 @@ import org.jspecify.annotations.Nullable;
 /** Bytes cannot be decoded. The message names the field or the value. */
 public final class FormatException extends RuntimeException {
 
-    private static final long serialVersionUID = 1L;
-
     private final boolean isUnknown;
 
     private FormatException(String message, boolean isUnknown, @Nullable Throwable cause) {

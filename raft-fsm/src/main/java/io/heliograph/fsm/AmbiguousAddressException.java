@@ -10,8 +10,6 @@ import java.util.stream.Stream;
  * cluster.
  */
 public final class AmbiguousAddressException extends RuntimeException {
-
-    private static final long serialVersionUID = 1L;
     private static final int MAX_NAMED = 10;
 
     private final transient List<String> aliases;

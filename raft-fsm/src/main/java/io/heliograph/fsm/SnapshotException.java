@@ -3,8 +3,6 @@ package io.heliograph.fsm;
 /** A snapshot is damaged, of an unknown version or of another group. The message is one line. */
 public final class SnapshotException extends RuntimeException {
 
-    private static final long serialVersionUID = 1L;
-
     public SnapshotException(String message) {
         super(message);
     }

@@ -3,8 +3,6 @@ package io.heliograph.raft;
 /** The node is empty, and no other member is configured that could admit it to a group. */
 public final class NotBootstrappedException extends Exception {
 
-    private static final long serialVersionUID = 1L;
-
     public NotBootstrappedException(String message) {
         super(message);
     }

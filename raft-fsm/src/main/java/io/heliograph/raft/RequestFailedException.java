@@ -9,8 +9,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RequestFailedException extends IOException {
 
-    private static final long serialVersionUID = 1L;
-
     public RequestFailedException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }

@@ -23,8 +23,6 @@ final class BoundedResponseBody extends ResponseBody {
 
     /** The response is larger than the limit. */
     static final class TooLarge extends IOException {
-        private static final long serialVersionUID = 1L;
-
         TooLarge(long maxBytes) {
             super("the response exceeds " + maxBytes + " bytes");
         }

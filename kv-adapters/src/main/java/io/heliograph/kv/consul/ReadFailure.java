@@ -7,8 +7,6 @@ import java.io.IOException;
 /** A read request to the agent failed. */
 final class ReadFailure extends Exception {
 
-    private static final long serialVersionUID = 1L;
-
     private final transient StoreResult result;
     private final boolean tooLarge;
 

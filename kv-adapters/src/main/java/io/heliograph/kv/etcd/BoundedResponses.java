@@ -30,8 +30,6 @@ final class BoundedResponses {
 
     /** The cause of the status with which a response is refused. */
     static final class TooLargeException extends Exception {
-        private static final long serialVersionUID = 1L;
-
         TooLargeException() {
             super("the response exceeds the read limit");
         }

@@ -8,8 +8,6 @@ import io.heliograph.kv.StoreResult;
 /** A request that has failed. etcd's errors are listed in its source, {@code api/v3rpc/rpctypes/error.go}. */
 final class EtcdFailure extends Exception {
 
-    private static final long serialVersionUID = 1L;
-
     enum Kind {
         /** The member does not respond, has no leader, or cannot write. */
         OUTAGE,

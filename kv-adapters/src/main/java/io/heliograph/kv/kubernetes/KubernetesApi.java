@@ -82,8 +82,6 @@ final class KubernetesApi implements AutoCloseable {
 
     /** A request that has failed, and the result for the write set that needed it. */
     static final class Failure extends Exception {
-        private static final long serialVersionUID = 1L;
-
         private final int status;
         private final transient StoreResult result;
 

@@ -3,8 +3,6 @@ package io.heliograph.kv.zookeeper;
 /** The ensemble does not respond, or responds with an error. The message is one line. */
 final class EnsembleUnavailableException extends Exception {
 
-    private static final long serialVersionUID = 1L;
-
     EnsembleUnavailableException(String message) {
         super(message);
     }

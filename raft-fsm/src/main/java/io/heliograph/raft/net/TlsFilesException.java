@@ -15,8 +15,6 @@ public final class TlsFilesException extends IOException {
         CA
     }
 
-    private static final long serialVersionUID = 1L;
-
     @SuppressWarnings("serial") // a map of enum constants and text
     private final Map<Part, String> problems;
 

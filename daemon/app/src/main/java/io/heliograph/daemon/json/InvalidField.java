@@ -6,8 +6,6 @@ import org.jspecify.annotations.Nullable;
 /** A field of a request has an invalid value. The error response has the name of that field. */
 public final class InvalidField extends IllegalArgumentException {
 
-    private static final long serialVersionUID = 1L;
-
     private final String name;
 
     /** @param problem completes the sentence that begins with the field, such as "is missing" */

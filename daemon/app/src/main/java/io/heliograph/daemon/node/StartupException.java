@@ -12,8 +12,6 @@ import org.jspecify.annotations.Nullable;
 /** The node cannot start. The message is one line for the operator. */
 public final class StartupException extends Exception {
 
-    private static final long serialVersionUID = 1L;
-
     private final int exitCode;
 
     StartupException(int exitCode, String message) {

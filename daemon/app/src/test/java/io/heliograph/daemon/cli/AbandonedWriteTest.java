@@ -32,7 +32,7 @@ class AbandonedWriteTest {
     void start() throws IOException {
         node = TestNode.alone();
         node.masters.raiseLevel(Command.Stamped.LEVEL);
-        node.masters.add("orders", HostPort.parse("db1:3306"), false);
+        node.masters.add("orders", HostPort.parse("db1:3306"), false, null);
         proxy = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         proxy.createContext("/", this::forwardOrHold);
         proxy.start();

@@ -351,7 +351,7 @@ class ApplyCommandTest {
                 FakeDatabase two = new FakeDatabase(2, true)) {
             two.follow(one);
             two.fault = sql -> {
-                node.masters.add("orders", two.address(), true);
+                node.masters.add("orders", two.address(), true, null);
                 return null;
             };
             assertThat(apply("orders: {" + servers(one, two) + "}").out()).contains("master " + two.address());
@@ -597,7 +597,7 @@ class ApplyCommandTest {
                 Authenticator.requiring(() -> tokens, InstantSource.system()),
                 null,
                 true));
-        List.of("orders", "eu-old", "payments").forEach(alias -> node.masters.add(alias, DB1, false));
+        List.of("orders", "eu-old", "payments").forEach(alias -> node.masters.add(alias, DB1, false, null));
         node.monitor("orders", Monitoring.Kind.MYSQL, List.of(DB1, DB2));
         String file = "orders: {}, eu-new: {}, us-new: {}";
 

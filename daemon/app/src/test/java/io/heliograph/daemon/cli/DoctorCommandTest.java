@@ -470,7 +470,7 @@ class DoctorCommandTest {
             throws IOException {
         master.denial = "Access denied for user 'helio'@'10.0.1.6'";
         try (Trio trio = new Trio(Set.of("dc1", "dc3"))) {
-            trio.dc1.masters.add("orders", master.address(), true);
+            trio.dc1.masters.add("orders", master.address(), true, null);
             trio.dc1.monitor("orders", Monitoring.Kind.MYSQL, List.of(master.address(), two.address()));
             trio.dc2.log.serve("heliograph-logins", request -> trio.dc2
                     .log

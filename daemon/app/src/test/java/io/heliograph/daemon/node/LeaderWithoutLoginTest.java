@@ -30,7 +30,7 @@ class LeaderWithoutLoginTest {
                 LiveController first = topology(trio.dc1, Map.of());
                 LiveController second = topology(trio.dc2, Map.of());
                 LiveController third = topology(trio.dc3, Map.of(Monitoring.Kind.MYSQL, probe))) {
-            trio.dc1.masters.add("orders", MASTER, true);
+            trio.dc1.masters.add("orders", MASTER, true, null);
             trio.dc1.monitor("orders", Monitoring.Kind.MYSQL, List.of(MASTER, new HostPort("127.0.0.1", 2)));
             trio.dc1.setPolicy(FailoverPolicy.asynchronous(5_000, List.of()));
 

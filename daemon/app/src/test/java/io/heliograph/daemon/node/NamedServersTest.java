@@ -19,7 +19,7 @@ class NamedServersTest {
     void when_no_administrator_has_named_a_server_then_there_is_no_login_for_it() throws Exception {
         try (TestNode node = TestNode.alone()) {
             node.log.becomeLeader();
-            node.masters.add("orders", MONITORED, true);
+            node.masters.add("orders", MONITORED, true, null);
             node.monitor("orders", Monitoring.Kind.MYSQL, List.of(MONITORED, REPLICA));
             NamedServers named = new NamedServers(node.state.machine()::state);
 
@@ -31,7 +31,7 @@ class NamedServersTest {
             }
             assertThat(named.clusterOf(Monitoring.Kind.MYSQL, OTHER)).isEmpty();
 
-            node.masters.add("billing", OTHER, true);
+            node.masters.add("billing", OTHER, true, null);
             node.monitor("billing", Monitoring.Kind.MYSQL, List.of(OTHER, REPLICA));
             node.monitor("orders", Monitoring.Kind.MYSQL, List.of(MONITORED, OTHER));
             node.masters.rename("billing", "shop");

@@ -61,7 +61,7 @@ class ThreadCountTest {
             servers.addAll(List.of(master, replica));
             replica.follow(master);
             master.write();
-            node.masters.add(alias, master.address(), true);
+            node.masters.add(alias, master.address(), true, null);
             node.monitor(alias, Monitoring.Kind.MYSQL, List.of(master.address(), replica.address()));
             RegisteredCluster cluster =
                     node.state.machine().state().clusters().get(alias).orElseThrow();

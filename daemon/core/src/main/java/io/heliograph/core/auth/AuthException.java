@@ -5,8 +5,6 @@ import java.time.Duration;
 /** A request was not authenticated, or its caller lacks the required role. */
 public final class AuthException extends Exception {
 
-    private static final long serialVersionUID = 1L;
-
     /** The kind of failure, with the HTTP status it becomes. */
     public enum Kind {
         /** No credentials, or wrong ones: 401. */

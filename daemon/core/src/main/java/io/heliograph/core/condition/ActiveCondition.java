@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.apache.commons.lang3.StringUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,10 +62,7 @@ public record ActiveCondition(
 
     /** Adds the capital letter and the full stop to a clause. */
     public static String sentence(String clause) {
-        return (PLAIN_WORD.matcher(clause).lookingAt()
-                        ? Character.toUpperCase(clause.charAt(0)) + clause.substring(1)
-                        : clause)
-                + ".";
+        return (PLAIN_WORD.matcher(clause).lookingAt() ? StringUtils.capitalize(clause) : clause) + ".";
     }
 
     /** Whether both are the same problem, even if its details have changed. */

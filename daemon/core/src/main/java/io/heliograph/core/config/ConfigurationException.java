@@ -6,8 +6,6 @@ import java.util.stream.Collectors;
 /** An invalid configuration. The message has one line per problem. */
 public final class ConfigurationException extends Exception {
 
-    private static final long serialVersionUID = 1L;
-
     private final transient List<Problem> problems;
 
     public ConfigurationException(List<Problem> problems) {

@@ -171,11 +171,6 @@ public final class WriteService {
         return state.get().level() >= Command.Stamped.LEVEL;
     }
 
-    /** As {@link #add(String, HostPort, boolean, ClusterSettings)}, for an unmonitored cluster. */
-    public WriteOutcome add(String alias, HostPort master, boolean unresolvedOk) {
-        return add(alias, master, unresolvedOk, null);
-    }
-
     /**
      * Registers a cluster. The master of a registered cluster is never changed.
      *

@@ -125,7 +125,7 @@ class MasterAddressesTest {
     void when_a_node_gets_a_host_local_address_then_no_write_publishes_it(String answer) {
         dc1.hosts.put("db1", answer);
 
-        dc1.writes.add("orders", DB1, false);
+        dc1.writes.add("orders", DB1, false, null);
         expect(DB1, "192.0.2.1");
         dc1.refresh();
         expect(DB1, "192.0.2.1");
@@ -138,7 +138,7 @@ class MasterAddressesTest {
 
     @Test
     void when_the_leader_runs_on_the_promoted_server_then_it_publishes_the_answer_of_another_node() {
-        dc1.writes.add("orders", DB1, false);
+        dc1.writes.add("orders", DB1, false, null);
         dc1.writes.configure(
                 cluster(),
                 new ClusterSettings(Monitoring.Kind.MYSQL, List.of(DB1, DB2), FailoverPolicy.NONE, Placement.NONE));
@@ -156,8 +156,8 @@ class MasterAddressesTest {
     @Test
     void when_all_nodes_get_a_loopback_address_then_only_a_group_on_loopback_publishes_it() {
         all.forEach(node -> node.hosts.put("db1", "127.0.1.1"));
-        assertThat(dc1.writes.add("orders", DB1, false)).isInstanceOf(WriteOutcome.Refused.class);
-        dc1.writes.add("orders", DB1, true);
+        assertThat(dc1.writes.add("orders", DB1, false, null)).isInstanceOf(WriteOutcome.Refused.class);
+        dc1.writes.add("orders", DB1, true, null);
         expect(DB1, "");
 
         runOn("127.0.0.1");
@@ -168,7 +168,7 @@ class MasterAddressesTest {
     @Test
     void when_a_group_on_loopback_has_published_a_routable_address_then_a_loopback_address_does_not_replace_it() {
         runOn("127.0.0.1");
-        dc1.writes.add("orders", DB1, false);
+        dc1.writes.add("orders", DB1, false, null);
         all.forEach(node -> node.hosts.put("db1", "127.0.1.1"));
         dc1.refresh();
         dc1.writes.submitAll();
@@ -179,7 +179,7 @@ class MasterAddressesTest {
     @ValueSource(strings = {"localhost", "127.0.0.1"})
     void when_the_operator_names_a_loopback_host_then_it_is_published_without_a_warning(String host) {
         dc1.hosts.put("localhost", "127.0.0.1");
-        dc1.writes.add("orders", new HostPort(host, 3306), false);
+        dc1.writes.add("orders", new HostPort(host, 3306), false, null);
         dc1.refresh();
         expect(new HostPort(host, 3306), "127.0.0.1");
         assertThat(dc1.writes.addressWarning()).isEmpty();
@@ -187,7 +187,7 @@ class MasterAddressesTest {
 
     @Test
     void when_a_published_name_stops_resolving_then_its_address_stays_and_the_node_warns_until_it_resolves_again() {
-        dc1.writes.add("orders", DB1, false);
+        dc1.writes.add("orders", DB1, false, null);
 
         dc1.hosts.remove("db1");
         dc1.refresh();
@@ -202,7 +202,7 @@ class MasterAddressesTest {
 
     @Test
     void when_one_node_gets_another_address_then_it_warns_until_a_second_one_agrees() {
-        dc1.writes.add("orders", DB1, false);
+        dc1.writes.add("orders", DB1, false, null);
         dc1.hosts.put("db1", "192.0.2.99");
         all.forEach(Node::refresh);
         dc1.writes.submitAll();
@@ -223,7 +223,7 @@ class MasterAddressesTest {
     void when_only_one_node_can_resolve_a_name_then_its_new_address_needs_a_submit() {
         dc2.hosts.clear();
         dc3.hosts.clear();
-        dc1.writes.add("orders", DB1, false);
+        dc1.writes.add("orders", DB1, false, null);
         dc1.hosts.put("db1", "192.0.2.99");
         dc1.refresh();
         expect(DB1, "192.0.2.1");
@@ -233,7 +233,7 @@ class MasterAddressesTest {
 
     @Test
     void when_a_change_of_master_has_published_a_stale_address_then_the_followers_correct_it() {
-        dc1.writes.add("orders", DB1, false);
+        dc1.writes.add("orders", DB1, false, null);
         dc1.hosts.put("db2", "192.0.2.99");
         dc1.writes.publish("orders", DB2, false, null, 0, "", "");
         expect(DB2, "192.0.2.99");

@@ -86,7 +86,7 @@ class WriteServiceTest {
 
     @Test
     void when_a_master_is_set_then_the_command_has_its_addresses() {
-        WriteOutcome outcome = masters.add("a", DB1, false);
+        WriteOutcome outcome = masters.add("a", DB1, false, null);
         assertThat(outcome)
                 .isEqualTo(new WriteOutcome.Committed(
                         Revision.of(1, 2),
@@ -100,7 +100,7 @@ class WriteServiceTest {
 
     @Test
     void when_the_controller_publishes_a_master_then_no_thread_waits_for_its_address() {
-        masters.add("a", DB1, false);
+        masters.add("a", DB1, false, null);
         RegisteredCluster cluster = state.machine().state().clusters().get("a").orElseThrow();
         masters.configure(
                 cluster,
@@ -119,7 +119,7 @@ class WriteServiceTest {
 
     @Test
     void when_a_write_has_a_lower_generation_than_the_master_then_it_is_refused() {
-        masters.add("a", DB1, false);
+        masters.add("a", DB1, false, null);
 
         assertThat(masters.publish("a", DB2, false, null, 7, "", "alice")).isInstanceOf(WriteOutcome.Committed.class);
         assertThat(masters.publish("a", DB1, true, null, 6, "", "")).isInstanceOf(WriteOutcome.Refused.class);
@@ -129,11 +129,11 @@ class WriteServiceTest {
     void when_a_store_holds_writes_of_an_earlier_group_then_the_first_write_has_a_higher_epoch() {
         storesEpoch = 4;
 
-        masters.add("a", DB1, false);
+        masters.add("a", DB1, false, null);
 
         assertThat(state.writeSet("mysql/master/a").revision().epoch()).isEqualTo(5);
         storesEpoch = 9;
-        masters.add("b", DB1, false);
+        masters.add("b", DB1, false, null);
         assertThat(state.writeSet("mysql/master/b").revision().epoch())
                 .as("second write")
                 .isEqualTo(5);
@@ -145,12 +145,12 @@ class WriteServiceTest {
         log.members(Stream.of("dc1", "dc2", "dc3", "dc4")
                 .map(id -> new GroupMember(id, "", "", id.compareTo("dc2") > 0))
                 .toList());
-        assertThat(masters.add("a", DB1, false)).isInstanceOf(WriteOutcome.Unavailable.class);
+        assertThat(masters.add("a", DB1, false, null)).isInstanceOf(WriteOutcome.Unavailable.class);
         log.whenCatchingUp = () -> {
             state.apply(new Command.BeginGroup(1, 7));
             state.setMaster("other", "db9:3306");
         };
-        assertThat(masters.add("a", DB1, false)).isInstanceOf(WriteOutcome.Committed.class);
+        assertThat(masters.add("a", DB1, false, null)).isInstanceOf(WriteOutcome.Committed.class);
     }
 
     private void restoreASnapshot() {
@@ -164,14 +164,14 @@ class WriteServiceTest {
         restoreASnapshot();
         storesEpoch = 2;
 
-        masters.add("a", DB1, false);
+        masters.add("a", DB1, false, null);
 
         assertThat(state.writeSet("mysql/master/a").revision().epoch()).isEqualTo(3);
         assertThat(state.writeSet("mysql/master/quiet").revision())
                 .as("keeps the snapshot's revision, so that it overwrites no newer master")
                 .isEqualTo(Revision.of(1, 1));
         storesEpoch = 9;
-        masters.add("b", DB1, false);
+        masters.add("b", DB1, false, null);
         assertThat(state.writeSet("mysql/master/b").revision().epoch()).isEqualTo(3);
     }
 
@@ -179,7 +179,7 @@ class WriteServiceTest {
     void when_a_group_was_restored_and_the_stores_are_empty_then_it_still_takes_a_new_epoch() {
         restoreASnapshot();
 
-        masters.add("a", DB1, false);
+        masters.add("a", DB1, false, null);
 
         assertThat(state.writeSet("mysql/master/a").revision().epoch()).isEqualTo(3);
     }
@@ -188,7 +188,7 @@ class WriteServiceTest {
     void when_the_stores_have_lower_epochs_then_the_epoch_stays() {
         storesEpoch = 0;
 
-        masters.add("a", DB1, false);
+        masters.add("a", DB1, false, null);
 
         assertThat(state.writeSet("mysql/master/a").revision()).isEqualTo(Revision.of(1, 2));
     }
@@ -197,7 +197,7 @@ class WriteServiceTest {
     void when_a_store_has_the_highest_possible_epoch_then_writes_continue() {
         storesEpoch = Revision.MAX_EPOCH;
 
-        assertThat(masters.add("a", DB1, false)).isInstanceOf(WriteOutcome.Committed.class);
+        assertThat(masters.add("a", DB1, false, null)).isInstanceOf(WriteOutcome.Committed.class);
     }
 
     @Test
@@ -205,11 +205,11 @@ class WriteServiceTest {
         storesEpoch = 4;
         log.respondWith(new CommitOutcome.Unknown("no answer"));
 
-        assertThat(masters.add("a", DB1, false)).isInstanceOf(WriteOutcome.Unavailable.class);
+        assertThat(masters.add("a", DB1, false, null)).isInstanceOf(WriteOutcome.Unavailable.class);
 
         assertThat(log.appended()).isEqualTo(1);
         log.respondWith(null);
-        masters.add("a", DB1, false);
+        masters.add("a", DB1, false, null);
         assertThat(state.writeSet("mysql/master/a").revision().epoch()).isEqualTo(5);
     }
 
@@ -221,12 +221,12 @@ class WriteServiceTest {
 
     @Test
     void when_a_cluster_is_registered_with_an_unknown_host_then_it_is_rejected_unless_that_is_allowed() {
-        assertThat(masters.add("a", UNKNOWN, false))
+        assertThat(masters.add("a", UNKNOWN, false, null))
                 .isInstanceOfSatisfying(WriteOutcome.Refused.class, refused -> assertThat(refused.message())
                         .startsWith("the host nosuch cannot be resolved"));
         assertThat(log.appended()).isZero();
 
-        assertThat(warnings(masters.add("a", UNKNOWN, true)))
+        assertThat(warnings(masters.add("a", UNKNOWN, true, null)))
                 .containsExactly("published without an IP address, because the host cannot be resolved: nosuch");
 
         assertThat(ipv4()).isEmpty();
@@ -234,7 +234,7 @@ class WriteServiceTest {
 
     @Test
     void when_a_host_cannot_be_resolved_then_it_is_published_with_a_warning() {
-        masters.add("a", DB1, false);
+        masters.add("a", DB1, false, null);
 
         assertThat(warnings(masters.publish("a", UNKNOWN, false, null, 0, "", "")))
                 .hasSize(1);
@@ -244,7 +244,7 @@ class WriteServiceTest {
 
     @Test
     void when_dns_hangs_then_publish_uses_the_last_known_address() {
-        masters.add("a", DB1, false);
+        masters.add("a", DB1, false, null);
         masters.publish("a", DB2, false, null, 0, "", "");
         hangs = true;
         long before = System.nanoTime();
@@ -259,7 +259,7 @@ class WriteServiceTest {
 
     @Test
     void when_a_host_has_only_an_ipv6_address_any_more_then_that_is_published_with_a_warning() {
-        masters.add("a", DB1, false);
+        masters.add("a", DB1, false, null);
         address = "2001:db8::1";
         await().atMost(Patience.seconds(10)).untilAsserted(() -> {
             List<String> warnings = warnings(masters.submit("a"));
@@ -272,7 +272,7 @@ class WriteServiceTest {
 
     @Test
     void when_another_master_is_published_then_the_history_has_reason_and_time() {
-        masters.add("a", DB1, false);
+        masters.add("a", DB1, false, null);
         clock.advance(Duration.ofSeconds(5));
         assertThat(masters.publish("a", DB2, false, DB1, 0, "dead", "")).isInstanceOf(WriteOutcome.Committed.class);
         assertThat(state.machine().state().history().all()).singleElement().satisfies(failover -> {
@@ -283,7 +283,7 @@ class WriteServiceTest {
 
     @Test
     void when_the_expected_master_has_another_name_then_publish_succeeds() {
-        masters.add("a", DB1, false);
+        masters.add("a", DB1, false, null);
 
         assertThat(masters.publish("a", DB2, false, HostPort.parse("DB1.:3306"), 0, "", ""))
                 .isInstanceOf(WriteOutcome.Committed.class);
@@ -292,7 +292,7 @@ class WriteServiceTest {
         assertThat(masters.publish("a", DB1, false, HostPort.parse("nosuch:3306"), 0, "", ""))
                 .isInstanceOf(WriteOutcome.Refused.class);
 
-        masters.add("b", HostPort.parse("nosuch:3306"), true);
+        masters.add("b", HostPort.parse("nosuch:3306"), true, null);
         assertThat(masters.publish("b", DB2, false, HostPort.parse("NoSuch.:3306"), 0, "", ""))
                 .as("without DNS")
                 .isInstanceOf(WriteOutcome.Committed.class);
@@ -302,7 +302,7 @@ class WriteServiceTest {
     @Test
     void when_a_late_call_has_another_name_of_the_new_master_then_it_still_means_that_cluster() {
         HostPort old = HostPort.parse("db9:3306");
-        masters.add("a", old, true);
+        masters.add("a", old, true, null);
         masters.publish("a", DB1, false, null, 0, "", "");
 
         assertThat(masters.aliasOf(old.toString(), HostPort.parse("DB1.:3306"))).isEqualTo("a");
@@ -313,7 +313,7 @@ class WriteServiceTest {
     void when_the_state_machine_rejects_a_write_then_the_outcome_has_its_reason() {
         assertThat(masters.publish("nosuch", DB1, false, null, 0, "", ""))
                 .isEqualTo(new WriteOutcome.Refused(Reason.UNKNOWN_CLUSTER, "no cluster has the alias 'nosuch'", null));
-        masters.add("a", DB1, false);
+        masters.add("a", DB1, false, null);
         assertThat(masters.publish("a", DB2, false, HostPort.parse("other:3306"), 0, "", ""))
                 .isEqualTo(new WriteOutcome.Refused(
                         Reason.UNEXPECTED_MASTER, "the master of 'a' is db1:3306, not other:3306", DB1));
@@ -325,7 +325,7 @@ class WriteServiceTest {
 
     @Test
     void when_masters_are_submitted_then_they_are_resolved_again() {
-        masters.add("a", DB1, false);
+        masters.add("a", DB1, false, null);
         address = "10.0.0.99";
         await().atMost(Patience.seconds(10)).untilAsserted(() -> {
             assertThat(masters.submit("a")).isInstanceOf(WriteOutcome.Committed.class);
@@ -335,7 +335,7 @@ class WriteServiceTest {
 
     @Test
     void when_resolving_hangs_while_submitting_then_the_known_addresses_stay() {
-        masters.add("a", DB1, false);
+        masters.add("a", DB1, false, null);
         hangs = true;
         masters.submitAll();
         assertThat(ipv4()).isEqualTo("10.0.0.1");
@@ -451,7 +451,7 @@ class WriteServiceTest {
 
     @Test
     void when_an_alias_or_a_reason_cannot_be_stored_then_nothing_is_appended() {
-        assertThatIllegalArgumentException().isThrownBy(() -> masters.add("a/b", DB1, false));
+        assertThatIllegalArgumentException().isThrownBy(() -> masters.add("a/b", DB1, false, null));
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> masters.publish("a", DB1, false, null, 0, "r".repeat(1001), ""));
         assertThat(log.appended()).isZero();

@@ -476,8 +476,6 @@ public final class ApiClient {
 
     /** This node cannot process the request; another one may. */
     private static final class TryNextNodeException extends Exception {
-        private static final long serialVersionUID = 1L;
-
         private final transient CliException failure;
         private final boolean isResponse;
 

@@ -51,17 +51,13 @@ final class HttpTransport {
 
     /** The request was not sent: no connection, or TLS failed. */
     static final class NotSentException extends IOException {
-        private static final long serialVersionUID = 1L;
-
         NotSentException(String message) {
             super(message);
         }
     }
 
     /** The request was sent, but no complete response arrived in time. */
-    static final class ResponseTimeoutException extends IOException {
-        private static final long serialVersionUID = 1L;
-    }
+    static final class ResponseTimeoutException extends IOException {}
 
     /** Records how far a call got. */
     private static final class Progress extends EventListener {

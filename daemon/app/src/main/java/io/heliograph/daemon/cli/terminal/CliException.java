@@ -9,8 +9,6 @@ import org.jspecify.annotations.Nullable;
 /** Ends a command with an error message of one or more lines, and an exit code. */
 public final class CliException extends RuntimeException {
 
-    private static final long serialVersionUID = 1L;
-
     /** Prefix of a list item in a message. */
     static final String ITEM = "  - ";
 

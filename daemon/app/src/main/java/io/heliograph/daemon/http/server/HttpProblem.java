@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 /** Ends a request with a problem response. */
 public final class HttpProblem extends RuntimeException {
 
-    private static final long serialVersionUID = 1L;
-
     private final ProblemKind kind;
     private final transient List<String> problems;
     private final transient Map<String, String> headers;

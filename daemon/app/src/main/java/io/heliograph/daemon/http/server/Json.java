@@ -80,8 +80,6 @@ public final class Json {
     }
 
     private static final JsonNodeFactory NODES = new JsonNodeFactory() {
-        private static final long serialVersionUID = 1L;
-
         @Override
         public ArrayNode arrayNode() {
             return new ArrayNode(this, new BoundedElements());

@@ -68,11 +68,11 @@ class LimitedTokenTest {
                 true);
         monitor("orders", "db1:3306", "db2:3306");
         monitor("payments", "db3:3306", "db4:3306");
-        node.masters.add("shop", HostPort.parse("db5:3306"), false);
+        node.masters.add("shop", HostPort.parse("db5:3306"), false, null);
     }
 
     private void monitor(String alias, String master, String replica) {
-        node.masters.add(alias, HostPort.parse(master), false);
+        node.masters.add(alias, HostPort.parse(master), false, null);
         node.monitor(alias, Monitoring.Kind.MYSQL, List.of(HostPort.parse(master), HostPort.parse(replica)));
     }
 

@@ -32,14 +32,14 @@ class LateWritesTest {
     void start() throws IOException {
         node = TestNode.alone();
         node.masters.raiseLevel(Command.Stamped.LEVEL);
-        node.masters.add("orders", HostPort.parse("db1:3306"), false);
+        node.masters.add("orders", HostPort.parse("db1:3306"), false, null);
         node.monitor(
                 "orders",
                 Monitoring.Kind.MYSQL,
                 Stream.of("db1:3306", "db2:3306", "db3:3306")
                         .map(HostPort::parse)
                         .toList());
-        node.masters.add("shop", HostPort.parse("db5:3306"), false);
+        node.masters.add("shop", HostPort.parse("db5:3306"), false, null);
     }
 
     @AfterEach

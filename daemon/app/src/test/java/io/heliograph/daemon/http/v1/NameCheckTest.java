@@ -22,9 +22,9 @@ class NameCheckTest {
     @BeforeEach
     void start() throws IOException {
         node = TestNode.alone();
-        node.masters.add("orders", HostPort.parse("db1:3306"), false);
+        node.masters.add("orders", HostPort.parse("db1:3306"), false, null);
         node.monitor("orders", Monitoring.Kind.MYSQL, List.of(HostPort.parse("db1:3306"), HostPort.parse("db9:3306")));
-        node.masters.add("shop", HostPort.parse("db2:3306"), false);
+        node.masters.add("shop", HostPort.parse("db2:3306"), false, null);
     }
 
     @AfterEach

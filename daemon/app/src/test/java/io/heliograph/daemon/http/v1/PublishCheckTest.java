@@ -45,7 +45,7 @@ class PublishCheckTest {
 
     private void monitor(Set<String> nodesWithLogin, HostPort other) throws IOException {
         trio = new Trio(nodesWithLogin);
-        trio.dc1.masters.add("orders", master.address(), true);
+        trio.dc1.masters.add("orders", master.address(), true, null);
         trio.dc1.monitor("orders", Monitoring.Kind.MYSQL, List.of(master.address(), other));
     }
 

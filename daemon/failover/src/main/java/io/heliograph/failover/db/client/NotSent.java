@@ -4,8 +4,6 @@ import java.io.IOException;
 
 /** This node did not send a statement. */
 final class NotSent extends IOException {
-    private static final long serialVersionUID = 1L;
-
     NotSent(String message) {
         super(message);
     }

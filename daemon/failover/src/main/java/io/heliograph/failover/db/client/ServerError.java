@@ -8,8 +8,6 @@ import org.jspecify.annotations.Nullable;
 /** An error or invalid response from a database server. It shows that the server is up. */
 public final class ServerError extends Exception {
 
-    private static final long serialVersionUID = 1L;
-
     /**
      * What a MySQL or MariaDB server reveals when it rejects a user or its password.
      *

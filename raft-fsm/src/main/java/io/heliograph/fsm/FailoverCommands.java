@@ -1,24 +1,23 @@
 package io.heliograph.fsm;
 
-import io.heliograph.command.Command;
-import io.heliograph.kv.Revision;
-
 import static io.heliograph.fsm.Results.withoutKeys;
 
-import io.heliograph.command.Command.SetKnown;
-import io.heliograph.command.Command.BeginReparent;
-import io.heliograph.command.Command.PromoteMaster;
-import io.heliograph.command.Command.AdvanceReparent;
-import io.heliograph.command.Command.AbortReparent;
-import io.heliograph.command.Command.SetRoleState;
-import io.heliograph.command.Command.Acknowledge;
-import io.heliograph.command.Command.BeginRebuild;
+import io.heliograph.command.Command;
 import io.heliograph.command.Command.AbortRebuild;
-import io.heliograph.command.Command.Rejoin;
+import io.heliograph.command.Command.AbortReparent;
+import io.heliograph.command.Command.Acknowledge;
+import io.heliograph.command.Command.AdvanceReparent;
+import io.heliograph.command.Command.BeginRebuild;
+import io.heliograph.command.Command.BeginReparent;
 import io.heliograph.command.Command.DeclareStopped;
-import io.heliograph.command.Command.ReleaseFailovers;
-import io.heliograph.command.Command.RecordLoss;
 import io.heliograph.command.Command.Pause;
+import io.heliograph.command.Command.PromoteMaster;
+import io.heliograph.command.Command.RecordLoss;
+import io.heliograph.command.Command.Rejoin;
+import io.heliograph.command.Command.ReleaseFailovers;
+import io.heliograph.command.Command.SetKnown;
+import io.heliograph.command.Command.SetRoleState;
+import io.heliograph.kv.Revision;
 
 /** Dispatches the commands that only monitoring and failover send. */
 final class FailoverCommands {

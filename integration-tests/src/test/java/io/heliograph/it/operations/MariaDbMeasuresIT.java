@@ -111,7 +111,7 @@ class MariaDbMeasuresIT extends MeasuresContract {
     @Test
     void when_a_fenced_master_is_no_longer_monitored_then_its_semi_sync_ends_with_the_watch() {
         startWatchOfDeadNode();
-        servers.administer(1, "set global read_only = 1");
+        servers.run(1, "set global read_only = 1");
 
         servers.inspect(1, new Inspection.Lift(Measure.COMMIT_WATCH));
 

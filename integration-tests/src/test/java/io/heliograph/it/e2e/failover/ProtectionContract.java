@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.failover.db.Flavor;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.daemon.HeliographNode;
@@ -294,6 +295,9 @@ abstract class ProtectionContract {
     @Test
     void when_the_replication_user_has_no_account_for_the_servers_then_readiness_says_so() throws Exception {
         start();
+        for (String privilege : Flavor.of(servers.query(1, "select @@version")).accountsPrivileges()) {
+            servers.run(1, "grant " + privilege + " to " + MariaDbReplicas.ADMIN);
+        }
         String rename = "rename user " + RelayedServers.REPLICATION_USER + "@'%s' to " + RelayedServers.REPLICATION_USER
                 + "@'%s'";
         eventually("no condition", () -> assertThat(conditions()).isEmpty());

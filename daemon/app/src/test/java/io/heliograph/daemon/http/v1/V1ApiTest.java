@@ -427,7 +427,7 @@ class V1ApiTest {
                         "\\[\\{\"name\":\"internal\",\"type\":\"fake\",\"standbyFor\":null,\"state\":\"up\",\"headRevision\":"
                                 + FIRST
                                 + ",\"deliveredRevision\":0,\"pending\":1,\"lagSeconds\":[0-9.E-]+,\"drifted\":0,\"verifiedSecondsAgo\":null,\"lastError\":\"\""
-                                + ",\"unpublished\":\\[]}]");
+                                + ",\"blanked\":false,\"unpublished\":\\[]}]");
         node.log.loseLeader();
         assertThat(client.get("/v1/node").json().path("leader").isNull()).isTrue();
     }

@@ -38,9 +38,6 @@ class SentenceSearchTest {
     /** Leaves out of one field of a response what another one repeats. */
     private static final String REPEATED_TEXT = "ReparentCommand";
 
-    /** These check that what the operator reads is true, and get its wording from the code that writes it. */
-    private static final String CHECKED_TEXT = "Findings Losses Promises";
-
     /** The simulation's command lines and server versions. */
     private static final String SIMULATED_SYNTAX = "Setup SimOperator SimServer";
 
@@ -98,7 +95,7 @@ class SentenceSearchTest {
 
         assertThat(searches(sources))
                 .containsOnlyKeys(
-                        Stream.of(FOREIGN_TEXT, ORCHESTRATOR_TEXT, REPEATED_TEXT, CHECKED_TEXT, SIMULATED_SYNTAX)
+                        Stream.of(FOREIGN_TEXT, ORCHESTRATOR_TEXT, REPEATED_TEXT, SIMULATED_SYNTAX)
                                 .flatMap(Pattern.compile(" ")::splitAsStream)
                                 .map(name -> name + ".java")
                                 .toList());

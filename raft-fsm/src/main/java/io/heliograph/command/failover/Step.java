@@ -15,8 +15,10 @@ import org.jspecify.annotations.Nullable;
  * @param time in milliseconds since 1970, by the clock of the node that recorded it; for display only
  * @param event null unless the state machine has added this step
  * @param detail the argument of the event, or else the whole text; cut after {@value #MAX_REASON} characters
+ * @param maxLostSeconds the longest period of writes that a {@code DATA_LOSS} step says can be lost; null if it names
+ *     none, and below {@link LossOutcome#LEVEL}
  */
-public record Step(long time, Type type, @Nullable Event event, String detail) {
+public record Step(long time, Type type, @Nullable Event event, String detail, @Nullable Long maxLostSeconds) {
 
     /** Maximum length of a reason or a detail, in characters. */
     public static final int MAX_REASON = 1000;
@@ -110,12 +112,12 @@ public record Step(long time, Type type, @Nullable Event event, String detail) {
 
     /** A step in the words of the node that proposes it. */
     public Step(long time, Type type, String text) {
-        this(time, type, null, text);
+        this(time, type, null, text, null);
     }
 
     /** A step of the state machine. The argument is empty if the event has none. */
     public static Step of(long time, Event event, String argument) {
-        return new Step(time, event.type, event, argument);
+        return new Step(time, event.type, event, argument, null);
     }
 
     /** One line for the operator. The state machine never calls this. */

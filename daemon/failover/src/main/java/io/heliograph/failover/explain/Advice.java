@@ -352,11 +352,7 @@ public final class Advice {
         }
         return lost.isEmpty()
                 ? "The clients of the master are disconnected. No acknowledged write is lost."
-                : losesAtMost(lost.sizeText());
-    }
-
-    public static String losesAtMost(String transactions) {
-        return "It loses at most " + transactions + ".";
+                : "It loses at most " + lost.sizeText() + ".";
     }
 
     public static Remedy promoteStandby(HostPort standby) {

@@ -284,8 +284,8 @@ final class Failover {
         if (isAutomatic()) {
             return publish(master, round.step(Step.Type.CANDIDATE_CHOSEN, TimelineText.backAndStays(master)));
         }
-        Optional<String> loss = new LossReport(round).describe();
-        return round.rollBack(TimelineText.returnedAndStays(master, loss.isEmpty(), loss.orElse("")));
+        Optional<Step> loss = new LossReport(round).lossStep();
+        return round.rollBack(TimelineText.returnedAndStays(master, loss.isEmpty(), loss.map(Step::text).orElse("")));
     }
 
     private List<Action> checkMayReplaceMaster() {
@@ -405,11 +405,11 @@ final class Failover {
 
     /** Adds the report of the loss to these steps. */
     private List<Action> publish(HostPort server, Step... first) {
-        Optional<String> loss = new LossReport(round).describe();
+        Optional<Step> loss = new LossReport(round).lossStep();
         List<Step> steps = new ArrayList<>(List.of(first));
-        loss.ifPresent(text -> steps.add(round.step(Step.Type.DATA_LOSS, text)));
+        loss.ifPresent(steps::add);
         return round.publish(
-                server, reparent.reason() + loss.map(text -> "; " + text).orElse(""), steps);
+                server, reparent.reason() + loss.map(step -> "; " + step.text()).orElse(""), steps);
     }
 
     // ---- helpers

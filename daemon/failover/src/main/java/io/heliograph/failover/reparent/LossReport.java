@@ -47,7 +47,13 @@ final class LossReport {
     }
 
     /** Empty if there is nothing to report. */
-    Optional<String> describe() {
+    Optional<Step> lossStep() {
+        Long millis = fence instanceof Situation.Stopped && !plan.isLossless() ? plan.periodMillis() : null;
+        Long seconds = millis == null || round.state().level() < LossOutcome.LEVEL ? null : (millis + 999) / 1000;
+        return describe().map(text -> new Step(round.now().millis(), Step.Type.DATA_LOSS, null, text, seconds));
+    }
+
+    private Optional<String> describe() {
         HostPort candidate = Objects.requireNonNull(plan.candidate());
         GtidSet lost = plan.missingTransactions();
         if (plan.resumesMaster() && !plan.isLossless()) {

@@ -2,10 +2,10 @@ package io.heliograph.failover.sim.check;
 
 import io.heliograph.command.Command;
 import io.heliograph.command.failover.LossFinding;
+import io.heliograph.command.failover.LossOutcome;
 import io.heliograph.command.failover.ServerState;
 import io.heliograph.command.failover.ServerState.NoLossProof;
 import io.heliograph.command.failover.Step;
-import io.heliograph.failover.explain.TimelineText;
 import io.heliograph.failover.sim.SimServer;
 import io.heliograph.failover.sim.Simulation;
 import io.heliograph.fsm.RegisteredCluster;
@@ -98,9 +98,9 @@ public final class Findings {
     /** The ACKs of its commits may then have come from a replica that the failover has passed over. */
     private boolean wasReplacedWithoutProof(SimServer server) {
         return sim.log.state().history().lastReplacing(Simulation.ALIAS, server.address()).stream()
-                .anyMatch(change -> Step.first(Step.Type.DATA_LOSS, change.timeline()).stream()
-                        .anyMatch(step ->
-                                !step.text().contains(TimelineText.finding(LossFinding.POSSIBLY_ACKNOWLEDGED))));
+                .anyMatch(change -> Step.first(Step.Type.DATA_LOSS, change.timeline()).isPresent()
+                        && (!(change.outcomeAtPromotion() instanceof LossOutcome.Lost)
+                                || sim.safety.losses.hasLostWrites(server)));
     }
 
     private void checkFinding(SimServer server, LossFinding finding) {

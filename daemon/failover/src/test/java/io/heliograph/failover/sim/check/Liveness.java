@@ -296,7 +296,12 @@ public final class Liveness {
     private Reparent.@Nullable Wait currentWait() {
         Reparent.Wait wait =
                 sim.cluster().isChangingMaster() ? sim.reparent().progress().waitingFor() : null;
-        return wait != null && sim.status().message().contains(wait.message()) ? wait : null;
+        boolean isShown = wait != null
+                && sim.status().conditions().stream()
+                        .anyMatch(each -> each.server() == null
+                                && each.kind() != Condition.FAILOVER_UNAVAILABLE
+                                && each.facts().contains(wait.message()));
+        return isShown ? wait : null;
     }
 
     /**
@@ -335,9 +340,7 @@ public final class Liveness {
                 && status.conditions().stream()
                         .anyMatch(each -> each.kind() == Condition.FAILOVER_UNAVAILABLE
                                 && each.server() != null
-                                && sim.servers.get(each.server()).status().hasLongNetTimeout()
-                                && sim.servers.get(each.server()).status().failoverWarnings().stream()
-                                        .anyMatch(each.message()::contains));
+                                && sim.servers.get(each.server()).status().hasLongNetTimeout());
     }
 
     /** A blocker can have ended a moment ago. The operator then waits, which counts as a command. */

@@ -4,7 +4,6 @@ import io.heliograph.command.Command;
 import io.heliograph.command.failover.LossOutcome;
 import io.heliograph.command.failover.Reparent;
 import io.heliograph.command.failover.Step;
-import io.heliograph.failover.explain.TimelineText;
 import io.heliograph.failover.sim.SimServer;
 import io.heliograph.failover.sim.Simulation;
 import io.heliograph.fsm.MasterChange;
@@ -12,9 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.Optional;
 
 /**
  * Checks that a reported loss is never below the real one (S2). It compares each failover's report with all
@@ -27,14 +24,10 @@ import java.util.stream.Collectors;
  */
 public final class Losses {
 
-    private static final Pattern TOTAL = Pattern.compile(TimelineText.lostAtMost("(\\d+) s", ""));
-
     private record Failover(Reparent reparent, List<SimServer.Transaction> lost) {
-        String report() {
-            return reparent.timeline().stream()
-                    .filter(step -> step.type() == Step.Type.DATA_LOSS)
-                    .map(Step::text)
-                    .collect(Collectors.joining());
+
+        Optional<Step> step(Step.Type type) {
+            return Step.first(type, reparent.timeline());
         }
     }
 
@@ -63,12 +56,12 @@ public final class Losses {
                         || !(changeOf(old).outcome() instanceof LossOutcome.Kept)
                         || sim.safety.isUnforeseeable(lost),
                 "S2: " + lost.size() + " writes are lost, and the outcome is that none is");
-        Matcher total = TOTAL.matcher(failover.report());
+        Optional<Step> report = failover.step(Step.Type.DATA_LOSS);
         boolean mayGtidsLie = reparent.kind() == Reparent.Kind.FORCED_FAILOVER
                 || lost.stream().anyMatch(sim.master()::claimsGtidOf);
         sim.check(
-                mayGtidsLie || !total.find() || lostMillis(old) <= 1_000 * Long.parseLong(total.group(1)),
-                "S2: the writes of " + lostMillis(old) + " ms are lost, and the timeline says: " + failover.report());
+                mayGtidsLie || report.map(Step::maxLostSeconds).stream().allMatch(max -> lostMillis(old) <= 1_000 * max),
+                "S2: the writes of " + lostMillis(old) + " ms are lost, and the timeline says: " + report);
     }
 
     void onAckAfterFailover(SimServer old, SimServer.Transaction transaction) {
@@ -76,12 +69,11 @@ public final class Losses {
         if (failover != null) {
             failover.lost.add(transaction);
             sim.check(
-                    Step.first(Step.Type.NOT_FENCED, failover.reparent.timeline())
-                            .isPresent(),
+                    failover.step(Step.Type.NOT_FENCED).isPresent(),
                     "S1: the replaced " + old + " acknowledges a write, and the timeline calls it fenced");
             sim.check(
-                    failover.report().contains(TimelineText.NOT_FENCED),
-                    "S2: the report omits that " + old + " is not fenced: " + failover.report());
+                    failover.step(Step.Type.DATA_LOSS).filter(step -> step.maxLostSeconds() == null).isPresent(),
+                    "S2: " + old + " is not fenced, and the timeline reports no loss, or a bounded one");
         }
     }
 
@@ -117,6 +109,10 @@ public final class Losses {
                 .history()
                 .lastReplacing(Simulation.ALIAS, old.address())
                 .orElseThrow();
+    }
+
+    boolean hasLostWrites(SimServer old) {
+        return failovers.containsKey(old) && !failovers.get(old).lost().isEmpty();
     }
 
     /** The period of acknowledged writes that the failover of this master has lost so far. */

@@ -9,9 +9,9 @@ import io.heliograph.failover.sim.SimServer;
 import io.heliograph.failover.sim.Simulation;
 import java.util.List;
 import java.util.Set;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,20 +19,19 @@ import org.jspecify.annotations.Nullable;
  * last resort, no more are lost than its cost has announced. A promise lasts until the next command, or until
  * applications write again.
  *
- * <p>The cost is read as the operator reads it. A cost that this class does not understand allows no loss.
+ * <p>A failover may lose what its dry run shows. Any other last resort may lose nothing, unless it is exempt.
  *
  * <h2>Exemptions</h2>
  *
  * <ol>
  *   <li>Only writes count that some server still had when the operator acted.
- *   <li>A last resort that announces an {@link Advice#UNKNOWN_LOSS} promises nothing.
+ *   <li>A last resort that {@link #announcesUnknownLoss} promises nothing. Nor does a failover without a bound.
  * </ol>
  */
 public final class Promises {
 
     private static final Pattern DRASTIC =
             Pattern.compile("--force|heliograph unsafe |--no-strict|--max-data-loss|--discard|_enabled = 0");
-    private static final Pattern BOUND = Pattern.compile(Advice.losesAtMost("(\\d+) \\w+"));
     private static final long SETTLING_MILLIS = 2_000;
 
     private record Promise(String advice, long maxLost, long since, Set<SimServer.Transaction> existing) {}
@@ -59,12 +58,41 @@ public final class Promises {
     }
 
     public void beforeLastResort(Remedy.LastResort last) {
-        Matcher bound = BOUND.matcher(last.cost());
-        if (last.cost().contains(Advice.UNKNOWN_LOSS)) {
+        Remedy.Action.Kind kind = last.action() == null ? null : last.action().kind();
+        if (kind == Remedy.Action.Kind.FORCE_FAILOVER || announcesUnknownLoss(last)) {
             end();
+        } else if (kind == Remedy.Action.Kind.FAILOVER) {
+            sim.operator
+                    .preflight(List.of(last.command().split(" ")))
+                    .failoverPlan()
+                    .filter(plan -> plan.isBounded() && plan.caveats().isEmpty())
+                    .ifPresentOrElse(
+                            plan -> begin(last.cost(), plan.isLossless() ? 0 : plan.missingTransactions().size()),
+                            this::end);
         } else {
-            begin(last.cost(), bound.find() ? Long.parseLong(bound.group(1)) : 0);
+            begin(last.cost(), 0);
         }
+    }
+
+    private boolean announcesUnknownLoss(Remedy.LastResort last) {
+        Remedy ofHold = Advice.releasingFailover(Remedy.of(last.step(), last.command(), last.action()));
+        return Stream.concat(Stream.of(ofHold), withUnknownLoss()).anyMatch(each -> last.equals(each.lastResort()));
+    }
+
+    /** The advice whose last resort can lose any number of writes, and must say so. */
+    public Stream<Remedy> withUnknownLoss() {
+        return Stream.concat(
+                Stream.of(Advice.FAILOVER_LIMIT, Advice.failover(Simulation.ALIAS), Advice.skipHooks(Simulation.ALIAS, null)),
+                sim.cluster().servers().stream()
+                        .flatMap(server -> Stream.of(
+                                Advice.makeWritable(server, false, false),
+                                Advice.makeWritable(server, true, false),
+                                Advice.publish(sim.cluster(), server, false),
+                                Advice.forcePublish(Simulation.ALIAS, server),
+                                Advice.forceFailover(Simulation.ALIAS, server),
+                                Advice.skipHooks(Simulation.ALIAS, server),
+                                Advice.promoteStandby(server),
+                                Advice.acceptData(Simulation.ALIAS, server))));
     }
 
     private void begin(String advice, long maxLost) {

@@ -16,6 +16,7 @@ import io.heliograph.failover.sim.SimServer;
 import io.heliograph.failover.sim.Simulation;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -293,6 +294,15 @@ class AdviceScenarioTest extends Scenario {
         expectRecoveryBySafeSteps(liveness::isServed);
 
         assertThat(sim.master()).isSameAs(db2);
+    }
+
+    @Test
+    void when_the_checker_lets_a_last_resort_lose_any_writes_then_its_cost_says_so() {
+        start(Setup.semiSync(MARIADB, 3));
+
+        assertThat(Stream.concat(
+                        sim.promises.withUnknownLoss(), Stream.of(Advice.releasingFailover(Advice.WAIT))))
+                .allSatisfy(remedy -> assertThat(remedy.lastResort().cost()).contains(Advice.UNKNOWN_LOSS));
     }
 
     @Test

@@ -33,6 +33,7 @@ public final class FormatLevel {
                     "heliograph.log.GroupState.dropped_stamp", Command.Stamped.LEVEL,
                     "heliograph.log.PromoteMaster.outcome", LossOutcome.LEVEL,
                     "heliograph.log.MasterChange.outcome_at_promotion", LossOutcome.LEVEL,
+                    "heliograph.log.MeasuredLoss.unconfirmed", LossOutcome.LEVEL,
                     "heliograph.log.Step.max_lost_seconds", LossOutcome.LEVEL,
                     "heliograph.log.ServerState.displacement", ServerState.Displacement.LEVEL));
 

@@ -194,7 +194,7 @@ final class Commands {
                 "orders", 1_099_511_627_778L, REPARENT, 1_700_000_000_000L, FailoverLimit.DEFAULT, true));
         examples.add(new Command.ReleaseFailovers(List.of("orders", "users"), 1_700_000_000_000L));
         examples.add(new Command.RecordLoss(
-                "orders", 1_099_511_627_778L, new MeasuredLoss("0-1:8-9", 2, true, LossFinding.UNKNOWN, "", 0)));
+                "orders", 1_099_511_627_778L, new MeasuredLoss("0-1:8-9", 2, true, LossFinding.UNKNOWN, "", 0, 0)));
         examples.add(new PromoteMaster(
                 7,
                 new SetMaster("orders", "mysql/master", IPV4, null, false, "", 1_700_000_000_000L, 0),
@@ -368,7 +368,8 @@ final class Commands {
                                 .as((number, gtids) -> new Command.RecordLoss(
                                         gtids,
                                         number,
-                                        new MeasuredLoss(gtids, number, number % 2 == 0, LossFinding.UNKNOWN, "", 0)))),
+                                        new MeasuredLoss(
+                                                gtids, number, number % 2 == 0, LossFinding.UNKNOWN, "", 0, 0)))),
                 Map.entry(Command.DeclareCluster.class, names().map(Command.DeclareCluster::new)),
                 Map.entry(
                         Command.BeginRebuild.class,

@@ -83,7 +83,7 @@ class StateMachineBatchTest {
     @Test
     void when_the_loss_of_one_change_of_a_batch_is_recorded_then_the_others_have_none() {
         apply(promotion("a"), promotion("b"));
-        MeasuredLoss loss = new MeasuredLoss("0-1:8-9", 2, true, LossFinding.UNKNOWN, "", 0);
+        MeasuredLoss loss = new MeasuredLoss("0-1:8-9", 2, true, LossFinding.UNKNOWN, "", 0, 0);
 
         m.applyAt(5, new Command.RecordLoss("b", Machine.revision(4).value(), loss));
 

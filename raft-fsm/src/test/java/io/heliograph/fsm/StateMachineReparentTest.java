@@ -873,7 +873,7 @@ class StateMachineReparentTest {
     @Test
     void when_a_loss_is_recorded_then_its_history_entry_keeps_it_through_later_steps_and_a_snapshot() {
         runUntil(Kind.MANUAL_FAILOVER, Phase.REPOINTING);
-        MeasuredLoss loss = new MeasuredLoss("0-1:8-9", 2, true, LossFinding.UNKNOWN, "", 0);
+        MeasuredLoss loss = new MeasuredLoss("0-1:8-9", 2, true, LossFinding.UNKNOWN, "", 0, 0);
 
         m.done(new Command.RecordLoss("orders", cluster().revision().value(), loss));
         advance(Phase.DONE);

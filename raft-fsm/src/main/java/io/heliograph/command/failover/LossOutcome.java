@@ -14,7 +14,7 @@ public sealed interface LossOutcome {
      */
     record Kept(boolean hadStopped) implements LossOutcome {}
 
-    /** @param atLeast the number of transactions that the cluster lacks, and that applications may have seen succeed */
+    /** @param atLeast the number of transactions that the cluster lacks, without those that only waited for an ACK */
     record Lost(long atLeast) implements LossOutcome {}
 
     record Unknown(Cause cause) implements LossOutcome {}
@@ -44,10 +44,11 @@ public sealed interface LossOutcome {
 
     /** This outcome, corrected by what the old master had when it returned. A known loss never shrinks. */
     default LossOutcome after(MeasuredLoss measured) {
+        long completed = measured.count() - measured.unconfirmed();
         if (this instanceof Lost lost) {
-            return new Lost(Math.max(lost.atLeast, measured.count()));
-        } else if (measured.count() > 0 && measured.finding() == LossFinding.POSSIBLY_ACKNOWLEDGED) {
-            return new Lost(measured.count());
+            return new Lost(Math.max(lost.atLeast, completed));
+        } else if (completed > 0 && measured.mayHaveAcknowledgedWrites()) {
+            return new Lost(completed);
         } else if (equals(new Unknown(Cause.MISLEADING_GTIDS))) {
             return this;
         } else if (measured.count() == 0) {

@@ -9,15 +9,32 @@ package io.heliograph.command.failover;
  *     or if the new master has reused some of the GTIDs
  * @param saved where a rebuild has saved them, in the words of its timeline; empty until then
  * @param measuredAt in milliseconds since 1970, by the leader's clock
+ * @param unconfirmed how many of them may only have waited for an ACK; 0 below {@link LossOutcome#LEVEL}
  */
 public record MeasuredLoss(
-        String gtids, long count, boolean isExact, LossFinding finding, String saved, long measuredAt) {
+        String gtids,
+        long count,
+        boolean isExact,
+        LossFinding finding,
+        String saved,
+        long measuredAt,
+        long unconfirmed) {
+
+    public boolean mayHaveAcknowledgedWrites() {
+        return count > 0 && finding == LossFinding.POSSIBLY_ACKNOWLEDGED;
+    }
 
     /** Adds what another rebuild has saved; returns this loss if it names that already. */
     public MeasuredLoss withSaved(String text, long millis) {
         return saved.contains(text)
                 ? this
                 : new MeasuredLoss(
-                        gtids, count, isExact, finding, saved.isEmpty() ? text : saved + "; " + text, millis);
+                        gtids,
+                        count,
+                        isExact,
+                        finding,
+                        saved.isEmpty() ? text : saved + "; " + text,
+                        millis,
+                        unconfirmed);
     }
 }

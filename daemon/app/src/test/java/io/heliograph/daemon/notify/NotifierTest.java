@@ -230,7 +230,9 @@ class NotifierTest {
 
         for (String saved : List.of("", "saved in /a.sql")) {
             node.masters.append(new Command.RecordLoss(
-                    "a", revision, new MeasuredLoss("0-1:8-9", 2, false, LossFinding.UNKNOWN, saved, clock.millis())));
+                    "a",
+                    revision,
+                    new MeasuredLoss("0-1:8-9", 2, false, LossFinding.UNKNOWN, saved, clock.millis(), 0)));
             rounds(2);
             notifier = notifier();
             rounds(2);
@@ -260,7 +262,7 @@ class NotifierTest {
         node.masters.append(new Command.RecordLoss(
                 "a",
                 change.path("revision").asLong(),
-                new MeasuredLoss(count == 0 ? "" : "0-1:8-9", count, true, finding, "", clock.millis())));
+                new MeasuredLoss(count == 0 ? "" : "0-1:8-9", count, true, finding, "", clock.millis(), 0)));
         rounds(2);
 
         assertThat(events).singleElement().satisfies(event -> {

@@ -459,7 +459,9 @@ final class ClusterController {
                     .setHasPrivilegedUsers(
                             !observer.inspections(cluster).privilegedUsers().isEmpty());
             current.attempt().setHasLocalReport(assessment.isolation().hasLocalReport());
-            current.attempt().setObservations(observer.observations(cluster));
+            current.attempt()
+                    .setObservations(
+                            observer.observations(cluster, reconciler.memory().markers()));
             Reparent reparent = Objects.requireNonNull(cluster.reparentOrNull());
             HostPort old = reparent.from();
             current.attempt()
@@ -570,10 +572,11 @@ final class ClusterController {
     private void recordLoss(RegisteredCluster cluster, ClusterView view, ClusterView probed) {
         if (!isCommitting) {
             LossMeasurement.due(
-                            context.state().history(),
+                            context.state(),
                             cluster,
                             view,
                             probed,
+                            reconciler.memory().markers(),
                             context.now().millis())
                     .ifPresent(this::commit);
         }

@@ -597,6 +597,19 @@ public record ServerStatus(
     }
 
     /**
+     * How many of its {@link #executed} transactions can still wait for a semi-sync ACK; null unless commits need one.
+     * Each of them occupies a connection.
+     */
+    public @Nullable Long maxWaitingCommits() {
+        if (!isSemiSyncMaster() || hasFallenBack()) {
+            return null;
+        }
+        return waitingCommits() > 0 && flavor().executesBeforeAck()
+                ? Math.max(waitingCommits(), count(THREADS_CONNECTED))
+                : 0;
+    }
+
+    /**
      * The number of commits that have stopped waiting for their semi-sync ACK without getting it; -1 if unknown. A
      * restart or {@code FLUSH STATUS} resets it (MariaDB manual, "Semisynchronous Replication Plugin Status
      * Variables"). The server counts no commit while semi-sync is off, so each such period counts as one.
@@ -823,6 +836,11 @@ public record ServerStatus(
         GtidSet had = position.union(history).union(seenEarlier);
         GtidSet missing = had.subtract(master.executed()).subtract(had.of(master.id));
         return history.isEmpty() ? missing : missing.inSequenceAfter(had.subtract(missing));
+    }
+
+    /** Of these missing transactions, those that follow what this server has. Their size is their number. */
+    public GtidSet countable(GtidSet missing) {
+        return history.isEmpty() ? missing : missing.intersection(missing.inSequenceAfter(retrieved()));
     }
 
     /** As {@link #retrieved}, with the transactions that MariaDB's position has superseded. */

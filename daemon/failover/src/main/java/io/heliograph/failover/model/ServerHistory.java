@@ -1,5 +1,6 @@
 package io.heliograph.failover.model;
 
+import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.net.HostPort;
 import java.time.Duration;
@@ -35,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  * @param silenceMillis not an age: for how long, up to its last probe, it had received neither an event nor a heartbeat
  *     from its source. It is measured between two probes; 0 unless both had a {@link ServerStatus#receiverProgress}, or
  *     the source {@link #isSourceSilent was silent} when the connection ended
+ * @param maxWaitingCommits how many of the transactions in {@code written} can have been waiting for a semi-sync ACK;
+ *     null unless its commits are known to have needed one
  */
 public record ServerHistory(
         ServerStatus written,
@@ -49,7 +52,8 @@ public record ServerHistory(
         @Nullable HostPort source,
         boolean isReplaced,
         boolean bypassesReadOnly,
-        long silenceMillis) {
+        long silenceMillis,
+        @Nullable Long maxWaitingCommits) {
 
     /** Older than everything else. */
     public static final long NEVER = Long.MAX_VALUE / 4;
@@ -70,7 +74,15 @@ public record ServerHistory(
             null,
             false,
             false,
-            0);
+            0,
+            null);
+
+    /** How many of these transactions of the server have ended, at least, rather than waited for a semi-sync ACK. */
+    public long countCompleted(GtidSet transactions) {
+        return maxWaitingCommits == null
+                ? transactions.size()
+                : Math.max(0, transactions.intersection(written.executed()).size() - maxWaitingCommits);
+    }
 
     /** Whether this replica has lost its source, even if its receiver has not timed out yet. */
     public boolean isSourceSilent() {
@@ -86,8 +98,9 @@ public record ServerHistory(
                 .filter(other ->
                         other.aliveMillis < NEVER && !other.written.id().isEmpty())
                 .toList();
+        ServerHistory last = seen.isEmpty() ? this : latest(seen, ServerHistory::aliveMillis);
         return new ServerHistory(
-                seen.isEmpty() ? written : latest(seen, ServerHistory::aliveMillis).written,
+                last.written,
                 received,
                 aliveMillis,
                 sentMillis,
@@ -99,7 +112,8 @@ public record ServerHistory(
                 source,
                 isReplaced,
                 bypassesReadOnly,
-                silenceMillis);
+                silenceMillis,
+                last.maxWaitingCommits);
     }
 
     ServerHistory olderBy(long millis) {
@@ -116,7 +130,8 @@ public record ServerHistory(
                 source,
                 isReplaced,
                 bypassesReadOnly,
-                silenceMillis);
+                silenceMillis,
+                maxWaitingCommits);
     }
 
     private static long older(long age, long millis) {
@@ -150,7 +165,8 @@ public record ServerHistory(
                 newest == null ? null : newest.source,
                 histories.stream().anyMatch(ServerHistory::isReplaced),
                 newest != null && newest.bypassesReadOnly,
-                newest == null ? 0 : longestSilence(histories, newest));
+                newest == null ? 0 : longestSilence(histories, newest),
+                alive.maxWaitingCommits);
     }
 
     /**
@@ -209,6 +225,7 @@ public record ServerHistory(
             private @Nullable Moment heardAt;
 
             private long silenceMillis;
+            private @Nullable Long maxWaitingCommits;
         }
 
         private final Map<HostPort, Entry> servers = new HashMap<>();
@@ -283,6 +300,7 @@ public record ServerHistory(
             entry.isReplaced = !isAccepted && (isCompared ? entry.isReplaced : !hasKeptData(entry, server));
             if (probe.writable() && !entry.isReplaced) {
                 entry.written = server;
+                entry.maxWaitingCommits = probe.server().maxWaitingCommits();
                 entry.aliveAt = at;
             }
             if (isReceiving) {
@@ -393,7 +411,8 @@ public record ServerHistory(
                     entry.source,
                     entry.isReplaced,
                     entry.bypassedAt != null,
-                    entry.silenceMillis);
+                    entry.silenceMillis,
+                    entry.maxWaitingCommits);
         }
 
         private static long age(@Nullable Moment event, Moment now) {

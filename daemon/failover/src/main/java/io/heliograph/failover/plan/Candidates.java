@@ -117,11 +117,14 @@ public final class Candidates {
      *
      * @param missingPrivileges by server; no entry if none are missing, or that is unknown
      * @param missingAccounts by server, why it could not log in to a new master; no entry if that is unknown
+     * @param markers transactions that the leader has written, rather than an application
      */
     public record Observations(
-            Map<HostPort, MissingPrivileges> missingPrivileges, Map<HostPort, String> missingAccounts) {
+            Map<HostPort, MissingPrivileges> missingPrivileges,
+            Map<HostPort, String> missingAccounts,
+            GtidSet markers) {
 
-        public static final Observations NONE = new Observations(Map.of(), Map.of());
+        public static final Observations NONE = new Observations(Map.of(), Map.of(), GtidSet.NONE);
 
         public MissingPrivileges missingOn(HostPort server) {
             return missingPrivileges.getOrDefault(server, MissingPrivileges.NONE);

@@ -30,6 +30,7 @@ import io.heliograph.failover.model.Blocker;
 import io.heliograph.failover.model.Blocker.Kind;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.ProbeResult;
+import io.heliograph.failover.model.ServerHistory;
 import io.heliograph.failover.topology.DataLoss;
 import io.heliograph.failover.topology.Divergence;
 import io.heliograph.failover.topology.Durability;
@@ -79,6 +80,9 @@ public final class FailoverPlan {
 
     /** The nodes find the port of a crashed master closed within this time of its last response. */
     private static final long MAX_CRASH_NOTICE_MILLIS = 1_000;
+
+    /** If the master's last status is this much older than its last sign of life, the node had lost its route. */
+    private static final long MAX_UNSEEN_MILLIS = 3_000;
 
     private final Situation situation;
     private final Request request;
@@ -198,8 +202,8 @@ public final class FailoverPlan {
     public LossOutcome outcome() {
         long missing = missingTransactions().size();
         HostPort candidate = candidate();
-        if (!isLossless() && missing > 0 && !mayLackOnlyUnacknowledged()) {
-            return new LossOutcome.Lost(missing);
+        if (!isLossless() && missingCompletedCommits() > 0 && !mayLackOnlyUnacknowledged()) {
+            return new LossOutcome.Lost(missingCompletedCommits());
         } else if (!caveats().isEmpty() || (candidate != null && !resumesMaster() && hasMisleadingGtids(candidate))) {
             return new LossOutcome.Unknown(Cause.MISLEADING_GTIDS);
         } else if (!isLossless()) {
@@ -257,6 +261,26 @@ public final class FailoverPlan {
         return candidate == null || situation.isMasterStillWriting()
                 ? GtidSet.NONE
                 : seenTransactions(candidate).subtract(expectedStatus(candidate).retrieved());
+    }
+
+    /** The {@link #missingTransactions} without the numbers that earlier masters have used in a MariaDB domain. */
+    public GtidSet countableMissing() {
+        HostPort candidate = candidate();
+        return candidate == null ? GtidSet.NONE : expectedStatus(candidate).countable(missingTransactions());
+    }
+
+    /** The least number of {@link #missingTransactions} that the master had completed for applications. */
+    public long missingCompletedCommits() {
+        GtidSet missing = countableMissing().subtract(situation.observations().markers());
+        ServerHistory seen = at(master).history();
+        if (seen.aliveMillis() - situation.lastWrites().possiblyWritableMillis() > MAX_UNSEEN_MILLIS) {
+            return missing.size(); // semi-sync can have been off since
+        }
+        return view.reachable().stream()
+                .filter(this::maySendAcks)
+                .mapToLong(server ->
+                        missing.intersection(at(server).server().retrieved()).size())
+                .reduce(seen.countCompleted(missing), Math::max);
     }
 
     private boolean canCompareGtids() {

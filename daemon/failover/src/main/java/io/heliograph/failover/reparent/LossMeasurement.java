@@ -11,21 +11,23 @@ import io.heliograph.command.failover.ServerState.NoLossProof;
 import io.heliograph.command.failover.Step;
 import io.heliograph.command.failover.Verdict;
 import io.heliograph.failover.db.GtidSet;
+import io.heliograph.failover.db.Measure;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.ProbeResult;
+import io.heliograph.failover.model.ServerHistory;
 import io.heliograph.failover.roles.NoLossProofs;
 import io.heliograph.failover.topology.Divergence;
 import io.heliograph.failover.topology.Replicas;
 import io.heliograph.fsm.MasterChange;
 import io.heliograph.fsm.MasterHistory;
 import io.heliograph.fsm.RegisteredCluster;
+import io.heliograph.fsm.ReplicatedState;
 import io.heliograph.net.HostPort;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** Measures what a failover has really lost, once its old master has returned and accepts no more writes. */
 public final class LossMeasurement {
@@ -38,10 +40,17 @@ public final class LossMeasurement {
      *
      * @param view locked reads, or the same as {@code probes}
      * @param probes this node's periodic probes
+     * @param markers transactions that no application has written
      * @param millis the wall clock, in milliseconds since 1970
      */
     public static Optional<Command.RecordLoss> due(
-            MasterHistory history, RegisteredCluster cluster, ClusterView view, ClusterView probes, long millis) {
+            ReplicatedState state,
+            RegisteredCluster cluster,
+            ClusterView view,
+            ClusterView probes,
+            GtidSet markers,
+            long millis) {
+        MasterHistory history = state.history();
         ProbeResult master = view.get(cluster.master().address());
         return cluster.roles().all(ServerState::isOldMaster).stream()
                 .filter(old -> master.writable() && !cluster.isChangingMaster())
@@ -51,7 +60,7 @@ public final class LossMeasurement {
                 .filter(old -> !(cluster.roles().of(old).noLossProof() instanceof NoLossProof.UntilFenced))
                 .flatMap(old -> failoverFrom(old, cluster, history).stream())
                 .filter(failover -> isNewerThan(failover, cluster, view, millis))
-                .flatMap(failover -> measure(failover, cluster, view, probes, millis).stream())
+                .flatMap(failover -> measure(failover, cluster, view, probes, markers, state.level(), millis).stream())
                 .findFirst()
                 .or(() -> cluster.servers().stream()
                         .flatMap(server -> oldMastersOf(server, cluster.roles().of(server)).stream()
@@ -103,7 +112,8 @@ public final class LossMeasurement {
                                     ? LossFinding.NOT_ACKNOWLEDGED
                                     : replica.noLossProof().finding(),
                             "",
-                            millis));
+                            millis,
+                            0));
         }
         return replica.hasUnreviewedLoss() ? asPossiblyAcknowledged(loss, millis) : Optional.empty();
     }
@@ -117,7 +127,8 @@ public final class LossMeasurement {
                         loss.isExact(),
                         LossFinding.POSSIBLY_ACKNOWLEDGED,
                         loss.saved(),
-                        millis));
+                        millis,
+                        Math.min(loss.unconfirmed(), Math.max(0, loss.count() - 1))));
     }
 
     /** Copies the names of the saved files to the history, because a later rebuild replaces their timeline. */
@@ -152,19 +163,17 @@ public final class LossMeasurement {
     }
 
     /**
-     * Whether any of these commits has ended on a master that another tool has replaced: a probe saw it while none
-     * waited, or a replica has acknowledged it.
+     * Whether any of these commits has ended on a master that another tool has replaced: a probe saw that it
+     * had, or a replica has acknowledged it.
      */
-    private static boolean hasCompleted(GtidSet lost, ServerStatus lastWritable, ClusterView probes) {
-        return Stream.concat(
-                        Stream.of(lastWritable)
-                                .filter(status -> !status.id().isEmpty() && status.waitingCommits() == 0)
-                                .map(ServerStatus::executed),
-                        probes.results()
-                                .map(ProbeResult::server)
-                                .filter(status -> !status.sources().isEmpty() && status.maySendAcks())
-                                .map(ServerStatus::executed))
-                .anyMatch(seen -> !seen.intersection(lost).isEmpty());
+    private static boolean hasCompleted(GtidSet lost, ServerHistory seen, ClusterView probes) {
+        return (!seen.written().id().isEmpty()
+                        && seen.countCompleted(lost.intersection(seen.written().executed())) > 0)
+                || probes.results()
+                        .map(ProbeResult::server)
+                        .filter(status -> !status.sources().isEmpty() && status.maySendAcks())
+                        .anyMatch(
+                                status -> !status.executed().intersection(lost).isEmpty());
     }
 
     private static boolean hadStopped(MasterChange failover) {
@@ -177,7 +186,13 @@ public final class LossMeasurement {
     }
 
     private static Optional<Command.RecordLoss> measure(
-            MasterChange failover, RegisteredCluster cluster, ClusterView view, ClusterView probes, long millis) {
+            MasterChange failover,
+            RegisteredCluster cluster,
+            ClusterView view,
+            ClusterView probes,
+            GtidSet markers,
+            int level,
+            long millis) {
         HostPort published = cluster.master().address();
         ServerStatus old = view.get(failover.from()).server();
         ServerStatus master = view.get(published).server();
@@ -207,7 +222,8 @@ public final class LossMeasurement {
         }
         // A crash can erase commits without a trace. The log may already have recorded the restart, so a probe must
         // have seen this very process writable. A status that comes from the log has no id.
-        ServerStatus lastWritable = probes.get(failover.from()).history().written();
+        ServerHistory seen = probes.get(failover.from()).history();
+        ServerStatus lastWritable = seen.written();
         boolean isExact = recorded != null
                 ? recorded.isExact()
                 : old.sources().isEmpty()
@@ -216,6 +232,13 @@ public final class LossMeasurement {
                         && beforeFailover
                                 .filter(known -> known.runId().equals(old.runId()))
                                 .isPresent();
+        GtidSet writes = lost.subtract(markers);
+        boolean hasCompleted = failover.kind() != MasterChange.Kind.FAILOVER && hasCompleted(writes, seen, probes);
+        boolean hasReleased = cluster.roles().of(failover.from()).noLossProof() instanceof NoLossProof.Refuted;
+        // the fence of a MariaDB master lets privileged clients log commits that never return
+        boolean hasBlocked = Measure.COMMIT_BLOCK.isOn(old) && old.waitingCommits() + old.commitsWithoutAck() > 0;
+        GtidSet beforeFence = hasBlocked ? writes.intersection(lastWritable.executed()) : writes;
+        long completed = Math.max(seen.countCompleted(beforeFence), hasCompleted || hasReleased ? 1 : 0);
         return Optional.of(new Command.RecordLoss(
                 failover.alias(),
                 failover.revision().value(),
@@ -223,10 +246,9 @@ public final class LossMeasurement {
                         lost.toString(),
                         lost.size(),
                         isExact && reused.isEmpty(),
-                        failover.kind() != MasterChange.Kind.FAILOVER && hasCompleted(lost, lastWritable, probes)
-                                ? LossFinding.POSSIBLY_ACKNOWLEDGED
-                                : findingOf(failover, cluster, old),
+                        hasCompleted ? LossFinding.POSSIBLY_ACKNOWLEDGED : findingOf(failover, cluster, old),
                         recorded == null ? "" : recorded.saved(),
-                        millis)));
+                        millis,
+                        level < LossOutcome.LEVEL ? 0 : Math.max(0, lost.size() - completed))));
     }
 }

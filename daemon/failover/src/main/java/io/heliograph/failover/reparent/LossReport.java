@@ -55,7 +55,7 @@ final class LossReport {
 
     private Optional<String> describe() {
         HostPort candidate = Objects.requireNonNull(plan.candidate());
-        GtidSet lost = plan.missingTransactions();
+        GtidSet lost = plan.countableMissing();
         if (plan.resumesMaster() && !plan.isLossless()) {
             if (!lost.isEmpty()) {
                 return Optional.of(TimelineText.lostInRestart(master, lost.sizeText(), lost));

@@ -343,7 +343,7 @@ public final class Preflight {
 
     /** For a failover, how many transactions were seen on the master or a replica that the new master would lack. */
     public long lostTransactions() {
-        return plan == null ? 0 : plan.missingTransactions().size();
+        return plan == null ? 0 : plan.countableMissing().size();
     }
 
     /** Empty for a switchover. */

@@ -58,8 +58,7 @@ final class Publication {
         boolean hasReleased =
                 !master.equals(old) && isLosslessFailover() && beginProof() instanceof NoLossProof.Refuted;
         if (hasReleased) {
-            return new LossOutcome.Lost(
-                    Math.max(1, round.plan().missingTransactions().size()));
+            return new LossOutcome.Lost(Math.max(1, round.plan().missingCompletedCommits()));
         }
         LossOutcome planned = round.plan().outcome();
         if (planned instanceof LossOutcome.Kept && hasReleasedBefore()) {

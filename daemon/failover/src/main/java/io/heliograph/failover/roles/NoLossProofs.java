@@ -117,7 +117,8 @@ public final class NoLossProofs {
         for (HostPort server :
                 current.all(its -> its.isOldMaster() && !(its.noLossProof() instanceof NoLossProof.Refuted))) {
             boolean hasLost = history.lastReplacing(cluster.alias(), server)
-                    .filter(change -> change.outcome() instanceof LossOutcome.Lost)
+                    .filter(change -> change.outcome() instanceof LossOutcome.Lost
+                            || (change.loss() != null && change.loss().mayHaveAcknowledgedWrites()))
                     .isPresent();
             next = hasLost && !server.equals(cluster.master().address())
                     ? next.with(server, its -> its.with(new NoLossProof.Refuted(false)))

@@ -1,5 +1,6 @@
 package io.heliograph.failover.roles;
 
+import com.google.common.collect.EvictingQueue;
 import io.heliograph.command.failover.RoleState;
 import io.heliograph.command.failover.ServerState;
 import io.heliograph.failover.db.GtidSet;
@@ -28,6 +29,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -109,6 +111,7 @@ public final class RoleMemory {
     /** The master has too few semi-sync replicas, or commits wait while its {@link #position} stands still. */
     private Streak lacksAcks = new Streak();
 
+    private final Queue<GtidSet> markers = EvictingQueue.create(16);
     private GtidSet position = GtidSet.NONE;
     private final LargeTransaction largeTransaction = new LargeTransaction();
     private final Streak unknownClients = new Streak();
@@ -281,6 +284,9 @@ public final class RoleMemory {
         } else if (operation instanceof Operation.WriteMarker) {
             // the claim cannot have changed: no round reads a server while an operation runs on it
             work.marker = (GtidSet) value;
+            if (work.marker != null) {
+                markers.add(work.marker.of(before.id()).lastOfEachOrigin());
+            }
             boolean hasHung = outcome == Outcome.State.ERROR;
             // back off after a hung marker, except the first time that it queued behind commits which already waited
             work.markerHungAt =
@@ -417,6 +423,11 @@ public final class RoleMemory {
      */
     Optional<GtidSet> marker(SemiSyncSet.Claim claim) {
         return Optional.ofNullable(work.marker).filter(unused -> claim.equals(work.claim));
+    }
+
+    /** The GTIDs of this node's last markers. On a busy master, the next commit can stand in for one. */
+    public GtidSet markers() {
+        return markers.stream().reduce(GtidSet.NONE, GtidSet::union);
     }
 
     boolean hasMarkerJustHung(Moment now) {

@@ -71,7 +71,7 @@ public final class FailoverOffer {
     private static String costOf(Request request, FailoverPlan plan) {
         boolean isComplete =
                 !request.isForced() && plan.isBounded() && plan.caveats().isEmpty();
-        return Advice.costOfFailover(plan.isLossless() ? GtidSet.NONE : plan.missingTransactions(), isComplete);
+        return Advice.costOfFailover(plan.isLossless() ? GtidSet.NONE : plan.countableMissing(), isComplete);
     }
 
     private ActiveCondition withAlternative(ActiveCondition condition, Preflight refused) {

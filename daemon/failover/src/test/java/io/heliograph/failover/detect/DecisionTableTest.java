@@ -198,7 +198,8 @@ class DecisionTableTest {
                             null,
                             false,
                             false,
-                            0)));
+                            0,
+                            null)));
         }
         return new ClusterView(ClusterView.Basis.MAJORITY, all, new HashSet<>(all.keySet()), Map.of(), Map.of());
     }

@@ -24,7 +24,7 @@ class ReportComparisonTest {
     }
 
     private static ServerHistory seenAs(ServerStatus status) {
-        return new ServerHistory(status, status, 5_000, 5_000, 5_000, 0, MASTER, 0, false, null, false, false, 0);
+        return new ServerHistory(status, status, 5_000, 5_000, 5_000, 0, MASTER, 0, false, null, false, false, 0, null);
     }
 
     @Test

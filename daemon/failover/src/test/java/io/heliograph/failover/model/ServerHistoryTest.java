@@ -13,7 +13,7 @@ class ServerHistoryTest {
 
     private static ServerHistory history(String id, String position, long aliveMillis) {
         ServerStatus status = ServerStatus.of(id, "run", GtidSet.ofMariaDb(position));
-        return new ServerHistory(status, status, aliveMillis, 0, 0, 0, null, 0, false, null, false, false, 0);
+        return new ServerHistory(status, status, aliveMillis, 0, 0, 0, null, 0, false, null, false, false, 0, null);
     }
 
     @Test

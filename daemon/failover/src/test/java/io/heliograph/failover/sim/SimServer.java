@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,6 +24,7 @@ import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -241,6 +243,8 @@ public final class SimServer {
     public boolean hasAcknowledgedAlone;
     /** The ids of the transactions that it has reported as successful, although they still waited for an ACK. */
     private final BitSet released = new BitSet();
+
+    private final Set<Transaction> answered = new HashSet<>();
 
     /** When the {@link Measure#COMMIT_WATCH} has last been asked for; -1 while it does not run. */
     private long watchDemandedAt = -1;
@@ -612,8 +616,14 @@ public final class SimServer {
         lastAcks = commit.acks;
         if (commit.client != null) {
             hasAcknowledgedAlone |= commit.acks.cardinality() < requiredAcks;
+            answered.add(commit.transaction);
             commit.client.accept(commit.transaction);
         }
+    }
+
+    /** Whether it has reported the success of this commit to any client. */
+    public boolean hasAnswered(Transaction transaction) {
+        return answered.contains(transaction);
     }
 
     /** The number of connected semi-sync replicas that have read this many transactions of the binary log. */
@@ -666,6 +676,16 @@ public final class SimServer {
     public boolean differsFrom(SimServer master) {
         return hasMoreThan(master)
                 || master.transactions().stream().dropWhile(this::has).anyMatch(this::has);
+    }
+
+    /** As {@link #has}, but a transaction without data must be in its binary log. */
+    public boolean hasLogged(Transaction transaction) {
+        return transaction.id() == Transaction.NO_DATA ? binlog.contains(transaction) : has(transaction);
+    }
+
+    /** Its binary log and its relay log. */
+    public List<Transaction> received() {
+        return Stream.concat(binlog.stream(), relayLog.stream()).toList();
     }
 
     /** Whether the transaction is in its binary log or its relay log. */

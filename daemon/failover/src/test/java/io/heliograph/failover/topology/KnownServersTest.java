@@ -68,7 +68,7 @@ class KnownServersTest {
 
     /** What is recorded for the dead master, if the nodes have last seen it with this status. */
     private static ServerStatus remembered(ServerStatus logged, ServerStatus seen) {
-        ServerHistory history = new ServerHistory(seen, seen, 0, 0, 0, 0, null, 0, false, null, false, false, 0);
+        ServerHistory history = new ServerHistory(seen, seen, 0, 0, 0, 0, null, 0, false, null, false, false, 0, null);
         ClusterView view = ClusterView.of(ClusterView.Basis.MAJORITY, List.of(MASTER), Map.of())
                 .map((server, probe) -> probe.withHistory(history));
         return KnownServers.remembered(Map.of(MASTER, logged), view).get(MASTER);

@@ -220,7 +220,9 @@ class StaleDataCentreIT {
         soon(() -> assertThat(notifications).contains("dc3 ok none"));
         soon(() -> assertThat(alerts()).isEmpty());
         assertThat(heliograph("status")).contains("All is well");
-        assertThat(heliograph("cluster", "show", alias)).startsWith("master ").doesNotContain("CRITICAL");
+        assertThat(heliograph("cluster", "show", alias))
+                .startsWith("last change of master: ")
+                .doesNotContain("CRITICAL");
         soon(() -> assertThat(page.text("body")).contains(alias).doesNotContain(TITLE));
     }
 

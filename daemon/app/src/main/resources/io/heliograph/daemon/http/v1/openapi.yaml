@@ -1431,7 +1431,7 @@ components:
       type: object
       properties:
         outcome: { description: "none: no acknowledged write was lost.", enum: [none, lost, unknown] }
-        atLeast: { description: "The number of lost transactions; null unless the outcome is lost.", type: [integer, "null"] }
+        atLeast: { description: "A lower bound of the lost transactions; null unless the outcome is lost.", type: [integer, "null"] }
         cause: { description: "Null unless the outcome is unknown.", enum: [other-tool, unprotected, forced, vanished-replica, misleading-gtids, unchecked-commits, not-recorded, null] }
         text: { description: "The same in one sentence.", type: string }
       required: [outcome, atLeast, cause, text]

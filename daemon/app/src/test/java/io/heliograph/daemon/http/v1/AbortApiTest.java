@@ -288,7 +288,7 @@ class AbortApiTest {
         commit(new Command.RecordLoss(
                 "orders",
                 operations().get(2).path("revision").asLong(),
-                new MeasuredLoss("0-1:8", 1, true, LossFinding.NOT_ACKNOWLEDGED, "", 1)));
+                new MeasuredLoss("0-1:8", 1, true, LossFinding.NOT_ACKNOWLEDGED, "", 1, 0)));
 
         assertThat(operations()).allSatisfy(each -> {
             assertThat(each.at("/loss/outcome").asText()).isEqualTo("none");

@@ -6,6 +6,7 @@ import io.heliograph.failover.control.probe.Inspections;
 import io.heliograph.failover.control.probe.Probes;
 import io.heliograph.failover.control.step.Context;
 import io.heliograph.failover.control.step.Settings;
+import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.model.ClusterView;
 import io.heliograph.failover.model.MasterEvidence;
 import io.heliograph.failover.model.SemiSyncOff;
@@ -109,7 +110,7 @@ public final class ClusterObserver {
         return new Assessment(
                 cluster,
                 view,
-                observations(cluster),
+                observations(cluster, GtidSet.NONE),
                 evidence,
                 Isolation.of(cluster, evidence, current.contactDuringOutage(view)),
                 probes.masterInterval(alias).toMillis(),
@@ -161,8 +162,8 @@ public final class ClusterObserver {
                 : Optional.of(List.of(evidence.downBefore(), evidence.localNodes(), probes.masterInterval(alias)));
     }
 
-    public Candidates.Observations observations(RegisteredCluster cluster) {
+    public Candidates.Observations observations(RegisteredCluster cluster, GtidSet markers) {
         Inspections current = inspections(cluster);
-        return new Candidates.Observations(current.missingPrivileges(), current.missingAccounts());
+        return new Candidates.Observations(current.missingPrivileges(), current.missingAccounts(), markers);
     }
 }

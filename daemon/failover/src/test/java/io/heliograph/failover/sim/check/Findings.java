@@ -98,9 +98,10 @@ public final class Findings {
     /** The ACKs of its commits may then have come from a replica that the failover has passed over. */
     private boolean wasReplacedWithoutProof(SimServer server) {
         return sim.log.state().history().lastReplacing(Simulation.ALIAS, server.address()).stream()
-                .anyMatch(change -> Step.first(Step.Type.DATA_LOSS, change.timeline()).isPresent()
-                        && (!(change.outcomeAtPromotion() instanceof LossOutcome.Lost)
-                                || sim.safety.losses.hasLostWrites(server)));
+                .anyMatch(change ->
+                        Step.first(Step.Type.DATA_LOSS, change.timeline()).isPresent()
+                                && (!(change.outcomeAtPromotion() instanceof LossOutcome.Lost)
+                                        || sim.safety.losses.lostBy(change) > 0));
     }
 
     private void checkFinding(SimServer server, LossFinding finding) {

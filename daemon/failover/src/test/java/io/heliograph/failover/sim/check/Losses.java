@@ -56,11 +56,13 @@ public final class Losses {
                         || !(changeOf(old).outcome() instanceof LossOutcome.Kept)
                         || sim.safety.isUnforeseeable(lost),
                 "S2: " + lost.size() + " writes are lost, and the outcome is that none is");
+        checkCount(changeOf(old));
         Optional<Step> report = failover.step(Step.Type.DATA_LOSS);
         boolean mayGtidsLie = reparent.kind() == Reparent.Kind.FORCED_FAILOVER
                 || lost.stream().anyMatch(sim.master()::claimsGtidOf);
         sim.check(
-                mayGtidsLie || report.map(Step::maxLostSeconds).stream().allMatch(max -> lostMillis(old) <= 1_000 * max),
+                mayGtidsLie
+                        || report.map(Step::maxLostSeconds).stream().allMatch(max -> lostMillis(old) <= 1_000 * max),
                 "S2: the writes of " + lostMillis(old) + " ms are lost, and the timeline says: " + report);
     }
 
@@ -72,7 +74,9 @@ public final class Losses {
                     failover.step(Step.Type.NOT_FENCED).isPresent(),
                     "S1: the replaced " + old + " acknowledges a write, and the timeline calls it fenced");
             sim.check(
-                    failover.step(Step.Type.DATA_LOSS).filter(step -> step.maxLostSeconds() == null).isPresent(),
+                    failover.step(Step.Type.DATA_LOSS)
+                            .filter(step -> step.maxLostSeconds() == null)
+                            .isPresent(),
                     "S2: " + old + " is not fenced, and the timeline reports no loss, or a bounded one");
         }
     }
@@ -98,9 +102,32 @@ public final class Losses {
                     lost.isEmpty() || !(change.outcome() instanceof LossOutcome.Kept),
                     "S2: " + old + " had " + lost.size() + " lost writes, and the outcome is that none is lost");
         }
+        if (record.loss().saved().isEmpty() && !change.outcome().equals(change.outcomeAtPromotion())) {
+            checkCount(change);
+        }
         sim.check(
                 !(change.outcome() instanceof LossOutcome.Kept) || !sim.safety.findings.hasLostCommits(old),
                 "S2: " + old + " has released commits, and the outcome is that none is lost");
+    }
+
+    /**
+     * A commit that has only waited is no loss, unless a replica has it, and can have sent its ACK. No probe shows
+     * whether a client was still connected when the operator released its commit.
+     */
+    private void checkCount(MasterChange change) {
+        if (change.outcome() instanceof LossOutcome.Lost lost && !sim.operator.mustTidy) {
+            SimServer old = sim.servers.get(change.from());
+            long others = sim.servers.all().stream()
+                    .flatMap(
+                            server -> server.received().stream().filter(each -> server != old || old.hasAnswered(each)))
+                    .distinct()
+                    .filter(each -> !acknowledgedAt.containsKey(each)
+                            && !sim.servers.get(change.to()).hasLogged(each))
+                    .count();
+            sim.check(
+                    lost.atLeast() <= Math.max(1, lostBy(change) + others),
+                    "S6: commits that only waited count in " + lost);
+        }
     }
 
     private MasterChange changeOf(SimServer old) {
@@ -111,8 +138,10 @@ public final class Losses {
                 .orElseThrow();
     }
 
-    boolean hasLostWrites(SimServer old) {
-        return failovers.containsKey(old) && !failovers.get(old).lost().isEmpty();
+    /** The number of writes that applications saw succeed, and that the new master lacks. */
+    long lostBy(MasterChange change) {
+        SimServer next = sim.servers.get(change.to());
+        return acknowledgedAt.keySet().stream().filter(each -> !next.has(each)).count();
     }
 
     /** The period of acknowledged writes that the failover of this master has lost so far. */

@@ -67,7 +67,11 @@ public final class Promises {
                     .failoverPlan()
                     .filter(plan -> plan.isBounded() && plan.caveats().isEmpty())
                     .ifPresentOrElse(
-                            plan -> begin(last.cost(), plan.isLossless() ? 0 : plan.missingTransactions().size()),
+                            plan -> begin(
+                                    last.cost(),
+                                    plan.isLossless()
+                                            ? 0
+                                            : plan.countableMissing().size()),
                             this::end);
         } else {
             begin(last.cost(), 0);
@@ -82,7 +86,10 @@ public final class Promises {
     /** The advice whose last resort can lose any number of writes, and must say so. */
     public Stream<Remedy> withUnknownLoss() {
         return Stream.concat(
-                Stream.of(Advice.FAILOVER_LIMIT, Advice.failover(Simulation.ALIAS), Advice.skipHooks(Simulation.ALIAS, null)),
+                Stream.of(
+                        Advice.FAILOVER_LIMIT,
+                        Advice.failover(Simulation.ALIAS),
+                        Advice.skipHooks(Simulation.ALIAS, null)),
                 sim.cluster().servers().stream()
                         .flatMap(server -> Stream.of(
                                 Advice.makeWritable(server, false, false),

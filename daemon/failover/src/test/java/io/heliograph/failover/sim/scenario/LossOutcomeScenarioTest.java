@@ -142,6 +142,111 @@ class LossOutcomeScenarioTest extends Scenario {
         expectAlarmUntilAcknowledged();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_a_forced_failover_lacks_only_commits_that_waited_then_they_are_not_called_lost(String version) {
+        start(Setup.semiSync(version, 3).strict());
+        sim.applications.isIdle = true;
+        sim.run(2_000);
+        cutFromMaster(db2);
+        last.kill();
+        sim.applications.isIdle = false;
+        sim.run(3_000);
+        db1.freeze();
+        sim.run(15_000);
+
+        heliograph("failover orders --force");
+        sim.expect("db2 is promoted", 30_000, db2::isWritable);
+        assertThat(change().outcome()).isInstanceOf(LossOutcome.Unknown.class);
+        db1.thaw();
+        expectMeasurement();
+
+        assertThat(change().loss().count()).isPositive();
+        assertThat(change().outcome()).isInstanceOf(LossOutcome.Unknown.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {MARIADB, MYSQL})
+    void when_acknowledged_and_waiting_commits_are_lost_then_only_the_first_count(String version) {
+        start(Setup.semiSync(version, 3).strict());
+        cutFromMaster(db2);
+        sim.run(3_000);
+        last.kill();
+        sim.run(3_000);
+        db1.freeze();
+        sim.run(15_000);
+
+        heliograph("failover orders --force");
+        sim.expect("db2 is promoted", 30_000, db2::isWritable);
+        db1.thaw();
+        expectMeasurement();
+
+        assertThat(change().loss().count()).isGreaterThan(sim.safety.lostWrites());
+        assertThat(change().outcome()).isEqualTo(new LossOutcome.Lost(sim.safety.lostWrites()));
+        assertThat(sim.status().has(Condition.LOST_WRITES)).isTrue();
+    }
+
+    @Test
+    void when_a_publish_leaves_only_commits_that_waited_then_they_are_not_called_lost() {
+        start(Setup.semiSync(MARIADB, 3).strict());
+        sim.applications.isIdle = true;
+        sim.run(2_000);
+        last.kill();
+        sim.operator.promoteByHand(db2, false);
+        sim.applications.isIdle = false;
+        sim.run(2_000);
+
+        heliograph("publish orders db2:3306");
+        expectMeasurement();
+
+        assertThat(change().loss().count()).isPositive();
+        assertThat(change().outcome()).isNotInstanceOf(LossOutcome.Lost.class);
+        assertThat(sim.status().has(Condition.LOST_WRITES)).isFalse();
+    }
+
+    @Test
+    void when_a_publish_leaves_only_a_marker_then_it_is_not_called_lost() {
+        start(Setup.semiSync(MYSQL, 3));
+        sim.applications.isIdle = true;
+        sim.run(2_000);
+        sim.operator.promoteByHand(db2, false);
+        sim.run(4_000);
+
+        heliograph("publish orders db2:3306");
+        last.stopReceiver();
+        expectMeasurement();
+
+        assertThat(change().loss().count()).isPositive();
+        assertThat(change().outcome()).isNotInstanceOf(LossOutcome.Lost.class);
+        assertThat(sim.status().has(Condition.LOST_WRITES)).isFalse();
+    }
+
+    @Test
+    void when_the_new_master_has_nothing_of_the_old_one_then_earlier_sequence_numbers_do_not_count() {
+        start(Setup.asynchronous(MARIADB, 3));
+        sim.applications.isIdle = true;
+        sim.run(2_000);
+        heliograph("switchover orders --candidate db2:3306");
+        expectCompletion();
+        db1.kill();
+        last.stopReceiver();
+        sim.applications.isIdle = false;
+        sim.run(2_000);
+        db2.kill();
+        sim.run(3_000);
+
+        heliograph("failover orders --force");
+        sim.expect("db3 is promoted", 30_000, last::isWritable);
+
+        MasterChange change = sim.log
+                .state()
+                .history()
+                .lastReplacing(Simulation.ALIAS, db2.address())
+                .orElseThrow();
+        assertThat(change.outcome()).isInstanceOfSatisfying(LossOutcome.Lost.class, lost -> assertThat(lost.atLeast())
+                .isBetween(1L, (long) sim.safety.lostWrites()));
+    }
+
     @Test
     void when_a_replica_with_errant_writes_is_forced_then_the_loss_has_no_size() {
         start(Setup.asynchronous(MYSQL, 2));

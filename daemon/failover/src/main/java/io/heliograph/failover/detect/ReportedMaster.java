@@ -1,5 +1,6 @@
 package io.heliograph.failover.detect;
 
+import io.heliograph.command.failover.ServerState;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.detect.Survey.Finding;
@@ -59,7 +60,11 @@ public record ReportedMaster(RegisteredCluster cluster, HostPort server) {
         if (survey == null) {
             return withoutEvidence(ReportText.unmonitored(cluster.alias()), surveys);
         } else if (survey.hasAny(Finding.READ_ONLY)) {
-            return new Rejected(ReportText.readOnly(cluster.alias(), server), false);
+            // only the operator can tell a wish to undo the fence from a late report of the old master
+            boolean isFenced = cluster.roles().of(server).displacement() == ServerState.Displacement.FENCED;
+            return new Rejected(
+                    isFenced ? ReportText.fenced(server, published()) : ReportText.readOnly(cluster.alias(), server),
+                    false);
         } else if (survey.hasMajority(Finding.UNREACHABLE)) {
             return reject(ReportText.unreachableFrom(survey.nodesWith(Finding.UNREACHABLE)));
         }

@@ -36,6 +36,11 @@ public final class ReportText {
                 + " to end its fencing and publish it anyway, add --force";
     }
 
+    public static String fenced(HostPort server, HostPort master) {
+        return server + " is fenced, and lacks what " + master + " has written since it was published;"
+                + " to undo the fence, repoint the replicas to " + server + ", and add --force";
+    }
+
     public static String readOnly(String alias, HostPort server) {
         return server + " is read-only; to promote it, run " + Commands.switchover(alias, server)
                 + " (failover if the master is dead). --force publishes it until the nodes detect a writable master";

@@ -3,10 +3,14 @@ package io.heliograph.failover.sim.scenario;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.heliograph.failover.db.Measure;
+import io.heliograph.failover.detect.ReportedMaster;
+import io.heliograph.failover.detect.Survey;
+import io.heliograph.failover.explain.ReportText;
 import io.heliograph.failover.sim.Setup;
 import io.heliograph.failover.sim.SimServer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -66,6 +70,9 @@ class OldMasterScenarioTest extends Scenario {
         publishByHand(false);
         sim.expect("the fence", 10_000, () -> !db1.isWritable());
         sim.run(5_000);
+        Survey readOnly = new Survey(Map.of("dc1", new Survey.Answer(Survey.Finding.READ_ONLY, Map.of())), 1);
+        assertThat(new ReportedMaster(sim.cluster(), db1.address()).after(Map.of(db1.address(), readOnly)))
+                .isEqualTo(new ReportedMaster.Rejected(ReportText.fenced(db1.address(), db2.address()), false));
 
         heliograph("publish orders db1:3306");
 

@@ -102,7 +102,10 @@ public final class Losses {
                     lost.isEmpty() || !(change.outcome() instanceof LossOutcome.Kept),
                     "S2: " + old + " had " + lost.size() + " lost writes, and the outcome is that none is lost");
         }
-        if (record.loss().saved().isEmpty() && !change.outcome().equals(change.outcomeAtPromotion())) {
+        // level 1 cannot record how many of the measured commits have only waited
+        if (sim.log.state().level() >= LossOutcome.LEVEL
+                && record.loss().saved().isEmpty()
+                && !change.outcome().equals(change.outcomeAtPromotion())) {
             checkCount(change);
         }
         sim.check(

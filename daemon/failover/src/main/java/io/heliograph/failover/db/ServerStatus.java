@@ -226,6 +226,11 @@ public record ServerStatus(
             return isStarted && !isApplying && hasError(ReplicationError.GTID_OUT_OF_ORDER);
         }
 
+        /** Whether its error is only that a receiver, which has been stopped since, could not connect. */
+        public boolean hasOutdatedError() {
+            return !isStarted && !hasApplierError && cause != null && cause.isTransient();
+        }
+
         /** Whether the receiver keeps trying to connect, and the source was full at its last attempt. */
         public boolean awaitsFreeConnection() {
             return isStarted && !isReceiving && cause != null && cause.isSourceFull();

@@ -142,11 +142,14 @@ public final class Transitions {
         return reports.stream().flatMap(report -> Stream.ofNullable(report.get(server)));
     }
 
-    /** An error of the connection to an earlier master does not count, because repointing ends it. */
+    /**
+     * An error of the connection to an earlier master does not count, because repointing ends it. MySQL shows it beside
+     * the new source until the receiver starts.
+     */
     private static boolean hasFailed(ProbeResult probe, HostPort master) {
         return probe.isDown()
                 || (master.equals(probe.source())
                         && probe.server().sources().stream()
-                                .anyMatch(source -> !source.error().isEmpty()));
+                                .anyMatch(source -> !source.error().isEmpty() && !source.hasOutdatedError()));
     }
 }

@@ -13,6 +13,7 @@ import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.GtidSet;
+import io.heliograph.failover.db.ReplicationError;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.detect.PromotionDetector.Detection;
 import io.heliograph.failover.explain.Advice;
@@ -264,6 +265,29 @@ class ConditionsTest {
                 transitions.addTo(Diagnosis.of(idle, Condition.NONE), new Sample<>(view, now, now), List.of(report));
 
         assertThat(diagnosis.inTransition()).containsExactly(DB2);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2003, false, true", "2003, true, false", "13114, false, false"})
+    void when_a_repointed_receiver_shows_an_error_then_only_one_from_before_its_start_is_no_fault(
+            int error, boolean isStarted, boolean isInTransition) {
+        Reparent failover = Reparent.of(Reparent.Kind.AUTOMATIC_FAILOVER, DB2, DB1, Reparent.Baseline.NONE, "");
+        RegisteredCluster promoting = cluster(DB1, AUTOMATIC, failover.in(Reparent.Phase.PROMOTING));
+        Moment now = new Moment(0);
+        Transitions transitions = new Transitions();
+        transitions.update(cluster(DB2, AUTOMATIC, failover), promoting, now);
+        ReplicationError cause = new ReplicationError(error, false, null);
+        ServerStatus.Source source = new ServerStatus.Source(
+                "", "db1", 3306, false, isStarted, false, -1, GtidSet.NONE, "failed", cause, false);
+        Map<HostPort, ProbeResult> report = Map.of(
+                DB2,
+                ProbeResult.reachable(false, DB1, false).withStatus(ServerStatus.UNKNOWN.with(false, List.of(source))));
+        ClusterView view = ClusterView.of(ClusterView.Basis.MAJORITY, promoting.servers(), report);
+
+        Diagnosis diagnosis = transitions.addTo(
+                Diagnosis.of(promoting, Condition.NONE), new Sample<>(view, now, now), List.of(report));
+
+        assertThat(diagnosis.inTransition().contains(DB2)).isEqualTo(isInTransition);
     }
 
     @ParameterizedTest

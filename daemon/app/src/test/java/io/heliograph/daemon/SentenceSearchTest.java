@@ -94,11 +94,10 @@ class SentenceSearchTest {
         }
 
         assertThat(searches(sources))
-                .containsOnlyKeys(
-                        Stream.of(FOREIGN_TEXT, ORCHESTRATOR_TEXT, REPEATED_TEXT, SIMULATED_SYNTAX)
-                                .flatMap(Pattern.compile(" ")::splitAsStream)
-                                .map(name -> name + ".java")
-                                .toList());
+                .containsOnlyKeys(Stream.of(FOREIGN_TEXT, ORCHESTRATOR_TEXT, REPEATED_TEXT, SIMULATED_SYNTAX)
+                        .flatMap(Pattern.compile(" ")::splitAsStream)
+                        .map(name -> name + ".java")
+                        .toList());
     }
 
     @ParameterizedTest

@@ -285,7 +285,8 @@ final class Failover {
             return publish(master, round.step(Step.Type.CANDIDATE_CHOSEN, TimelineText.backAndStays(master)));
         }
         Optional<Step> loss = new LossReport(round).lossStep();
-        return round.rollBack(TimelineText.returnedAndStays(master, loss.isEmpty(), loss.map(Step::text).orElse("")));
+        return round.rollBack(TimelineText.returnedAndStays(
+                master, loss.isEmpty(), loss.map(Step::text).orElse("")));
     }
 
     private List<Action> checkMayReplaceMaster() {

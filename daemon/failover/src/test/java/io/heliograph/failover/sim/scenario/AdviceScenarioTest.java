@@ -300,8 +300,7 @@ class AdviceScenarioTest extends Scenario {
     void when_the_checker_lets_a_last_resort_lose_any_writes_then_its_cost_says_so() {
         start(Setup.semiSync(MARIADB, 3));
 
-        assertThat(Stream.concat(
-                        sim.promises.withUnknownLoss(), Stream.of(Advice.releasingFailover(Advice.WAIT))))
+        assertThat(Stream.concat(sim.promises.withUnknownLoss(), Stream.of(Advice.releasingFailover(Advice.WAIT))))
                 .allSatisfy(remedy -> assertThat(remedy.lastResort().cost()).contains(Advice.UNKNOWN_LOSS));
     }
 

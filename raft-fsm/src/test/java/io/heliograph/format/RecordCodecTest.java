@@ -53,15 +53,29 @@ class RecordCodecTest {
     @Test
     void when_only_the_record_has_changed_then_there_is_no_codec() {
         record Renamed(
-                String gtids, long count, boolean isPrecise, LossFinding finding, String saved, long measuredAt) {}
-        record Narrowed(String gtids, int count, boolean isExact, LossFinding finding, String saved, long measuredAt) {}
+                String gtids,
+                long count,
+                boolean isPrecise,
+                LossFinding finding,
+                String saved,
+                long measuredAt,
+                long unconfirmed) {}
+        record Narrowed(
+                String gtids,
+                int count,
+                boolean isExact,
+                LossFinding finding,
+                String saved,
+                long measuredAt,
+                long unconfirmed) {}
         record MadeNullable(
                 @Nullable String gtids,
                 long count,
                 boolean isExact,
                 LossFinding finding,
                 String saved,
-                long measuredAt) {}
+                long measuredAt,
+                long unconfirmed) {}
 
         Map.of(
                         Renamed.class,

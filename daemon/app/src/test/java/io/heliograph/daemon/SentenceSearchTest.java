@@ -39,7 +39,7 @@ class SentenceSearchTest {
     private static final String REPEATED_TEXT = "ReparentCommand";
 
     /** The simulation's command lines and server versions. */
-    private static final String SIMULATED_SYNTAX = "Setup SimOperator SimServer";
+    private static final String SIMULATED_SYNTAX = "Promises Setup SimOperator SimServer";
 
     private static final String PHRASE = "[^\"\\n]*[A-Za-z]{2}:? \\(?\\w[^\"\\n]*\"";
     private static final String SEARCH = "\\.(?:contains|includes|startsWith|endsWith|equals|indexOf|lastIndexOf|split"

@@ -238,7 +238,11 @@ public final class LossMeasurement {
         // the fence of a MariaDB master lets privileged clients log commits that never return
         boolean hasBlocked = Measure.COMMIT_BLOCK.isOn(old) && old.waitingCommits() + old.commitsWithoutAck() > 0;
         GtidSet beforeFence = hasBlocked ? writes.intersection(lastWritable.executed()) : writes;
-        long completed = Math.max(seen.countCompleted(beforeFence), hasCompleted || hasReleased ? 1 : 0);
+        // no probe tells the writes of a later process from the commits that waited when the master crashed
+        boolean isMixed = failover.outcomeAtPromotion() instanceof LossOutcome.Kept
+                && !isExact
+                && seen.maxWaitingCommits() == null;
+        long completed = Math.max(isMixed ? 0 : seen.countCompleted(beforeFence), hasCompleted || hasReleased ? 1 : 0);
         return Optional.of(new Command.RecordLoss(
                 failover.alias(),
                 failover.revision().value(),

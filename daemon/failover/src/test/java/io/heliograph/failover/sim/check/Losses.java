@@ -118,8 +118,9 @@ public final class Losses {
      * whether a client was still connected when the operator released its commit.
      */
     private void checkCount(MasterChange change) {
-        if (change.outcome() instanceof LossOutcome.Lost lost && !sim.operator.mustTidy) {
-            SimServer old = sim.servers.get(change.from());
+        SimServer old = sim.servers.get(change.from());
+        boolean mayGtidsLie = old.lostCommits > 0;
+        if (change.outcome() instanceof LossOutcome.Lost lost && !sim.operator.mustTidy && !mayGtidsLie) {
             long others = sim.servers.all().stream()
                     .flatMap(
                             server -> server.received().stream().filter(each -> server != old || old.hasAnswered(each)))

@@ -57,6 +57,7 @@ public enum Condition {
     PROBES_LATE(Impact.NONE_YET, "is overloaded"),
     NOTIFICATIONS_FAILING(Impact.NONE_YET, "cannot deliver notifications"),
     CERTIFICATE_EXPIRY(Impact.NONE_YET, "needs a new certificate"),
+    UNENCRYPTED_SECRET(Impact.NONE_YET, "has secrets that cross a network in clear"),
     CONFIGURATION_NOT_APPLIED(Impact.NONE_YET, "does not use its new configuration"),
     CONFIGURATION_DIFFERS(Impact.NONE_YET, "has nodes with different hooks or notifications"),
 

@@ -7,13 +7,14 @@
 #         pgbouncer, prometheus, promtool, mariadb-backup, mysqlbinlog, sshd, sysbench, openssl, curl, jq, cc, shellcheck, namespaces (ip and nft),
 #         actionlint, npm, gh, skopeo, docker-registry, mmdebstrap, newest-jdk, build (a JDK, Maven and basic tools),
 #         consul-template (or else Vault from conda-forge, whose agent embeds it),
-#         patroni, repmgr, etcd-3.5, haproxy-3.2, mkdocs (with its theme), or packaging (what a release needs); all of them by default
+#         patroni, repmgr, etcd-3.5, haproxy-newest, mkdocs (with its theme), or packaging (what a release needs); all of them by default
 #
 # Keeps what is installed already, so a second run is quick. Unpacks Consul, MariaDB 11.8, MySQL 9, promtool and
-# docker-registry from Debian into integration-tests/.servers, as well as etcd 3.5 and HAProxy 3.2. MySQL 8, etcd 3.4,
-# CoreDNS, Kubernetes, actionlint and the newest JDK go there too, from conda-forge, and need micromamba. The others are
-# Debian packages and need root, or sudo without a password. If a server cannot be installed, its tests print
-# "skipped: needs ..."; with CI=true the exit code is 1. Starts no services. Removes no package.
+# docker-registry from Debian into integration-tests/.servers, as well as etcd 3.5 and the newest HAProxy. MySQL 8,
+# etcd 3.4, CoreDNS, Kubernetes, actionlint and the newest JDK go there too, from conda-forge, and need micromamba. So
+# does Consul, if the mirror no longer has Debian 11. The others are Debian packages and need root, or sudo without a
+# password. If a server cannot be installed, its tests print "skipped: needs ..."; with CI=true the exit code is 1.
+# Starts no services. Removes no package.
 #
 # On Ubuntu, it takes Ubuntu's packages. It leaves out Chromium, ZooKeeper, and the servers from other suites of Debian.
 set -uo pipefail
@@ -89,7 +90,7 @@ is_installed() {
     mysql-8.4) have_program MYSQLD_V8_4 mysqld-8.4 ;;
     mysql-9) have_program MYSQLD mysqld-9 ;;
     etcd-3.5) have_program ETCD_V3_5 "$1" ;;
-    haproxy-3.2) have_program HAPROXY_V3_2 "$1" ;;
+    haproxy-newest) have_program HAPROXY_NEWEST "$1" ;;
     mariadb-backup) has mariadb-backup && has mbstream ;;
     mysqlbinlog) [ -x "$servers/bin/mysqlbinlog" ] ;; # the one on the PATH may be MariaDB's
     consul-template) have_program CONSUL_TEMPLATE consul-template || have_program VAULT vault ;;
@@ -214,7 +215,7 @@ unpack_package() {
 
 # Debian 12 has no Consul package, but Debian 11 has one, and its binary only needs libc. The package lists of Debian 11
 # stay in a directory of their own, which is removed afterwards. Ubuntu gets the package of 22.04 in the same way.
-fetch_consul() {
+fetch_consul_package() {
   local apt="$servers/apt" sources
   say "downloading consul"
   if ! unpack_package consul; then
@@ -243,6 +244,11 @@ fetch_consul() {
     rm -f "$servers/bin/consul"
     return 1
   }
+}
+
+# The support of Debian 11 has ended, so a mirror may have dropped it. conda-forge has an older Consul.
+fetch_consul() {
+  { is_debian_or_ubuntu && fetch_consul_package; } || fetch_programs consul consul consul
 }
 
 # Takes one program from a package, whose service is not wanted. $1: the program; $2: the package.
@@ -330,10 +336,11 @@ END
   }
 }
 
-# Takes a newer version of a program from another suite. $1: its name, as PROGRAM-SERIES; $2: the suite; $3: the package;
-# $4: the program's directory in /usr; $5: the option that prints its version.
+# Takes a newer version of a program from another suite. $1: its name, as PROGRAM-SERIES or PROGRAM-newest; $2: the suite;
+# $3: the package; $4: the program's directory in /usr; $5: the option that prints its version.
 fetch_series() {
-  local name="$1" suite="$2"
+  local name="$1" suite="$2" series="${1##*-}"
+  [ "$series" != newest ] || series='[0-9]+'
   say "downloading $name"
   unpack_with_libraries "$servers/$name" "$suite" "$3"
   cat >"$servers/bin/$name" <<END
@@ -344,7 +351,7 @@ libraries="\$usr/lib/\$(uname -m)-linux-gnu"
 exec "\$libraries"/ld-linux-*.so.* --library-path "\$libraries" --argv0 "\$0" "\$usr/$4/${name%-*}" "\$@"
 END
   chmod +x "$servers/bin/$name"
-  [[ "$("$servers/bin/$name" "$5" 2>&1 | tee -a "$log")" == *" ${name##*-}."* ]] || {
+  [[ "$("$servers/bin/$name" "$5" 2>&1 | tee -a "$log")" =~ \ $series\. ]] || {
     say "cannot run $name, or Debian's suite $suite has another version: see $log"
     rm -rf "${servers:?}/bin/$name" "${servers:?}/$name"
   }
@@ -400,7 +407,7 @@ fetch_programs() {
 
 all=(consul zookeeper etcd mariadb mariadb-11.8 postgresql mysql-8.0 mysql-8.4 mysql-9 kubernetes kube-proxy coredns chromium haproxy pgbouncer prometheus promtool
   openssl curl jq cc shellcheck mariadb-backup mysqlbinlog sshd sysbench namespaces mkdocs packaging
-  consul-template actionlint npm gh skopeo docker-registry mmdebstrap newest-jdk build patroni repmgr etcd-3.5 haproxy-3.2)
+  consul-template actionlint npm gh skopeo docker-registry mmdebstrap newest-jdk build patroni repmgr etcd-3.5 haproxy-newest)
 [ $# -gt 0 ] || set -- "${all[@]}"
 for name in "$@"; do
   if [ "$name" = -h ] || [ "$name" = --help ]; then
@@ -417,13 +424,13 @@ packages=()
 for name in "$@"; do
   ! is_installed "$name" || continue
   case "$name" in
-    consul) is_debian_or_ubuntu && fetch_consul ;;
+    consul) fetch_consul ;;
     promtool | prometheus) is_debian_or_ubuntu && unpack_program "$name" prometheus ;;
     docker-registry) is_debian_or_ubuntu && unpack_program "$name" "$name" ;;
     mariadb-11.8) is_debian && fetch_mariadb ;;
     mysql-9) is_debian && fetch_mysql ;;
     etcd-3.5) is_debian && fetch_series "$name" "$etcd_suite" etcd-server bin --version ;;
-    haproxy-3.2) is_debian && fetch_series "$name" "$haproxy_suite" haproxy sbin -v ;;
+    haproxy-newest) is_debian && fetch_series "$name" "$haproxy_suite" haproxy sbin -v ;;
     mysql-8.*) has_micromamba "$name" && fetch_mysql_release "${name#mysql-}" ;;
     kubernetes) fetch_programs "$name" 'etcd kubectl kube-apiserver' etcd kubernetes-{server,client}="$kubernetes_release" ;;
     kube-proxy) fetch_programs "$name" kube-proxy "kubernetes-node=$kubernetes_release" ;;

@@ -95,7 +95,7 @@ case "$suite" in
     integration_tags='!(quick | ci | ha | raft | stores)'
     ;;
   current-servers) # repeats tests of the other suites; ZooKeeper comes from the tests' own libraries
-    servers=(etcd-3.5 haproxy-3.2 consul consul-template mariadb postgresql pgbouncer openssl)
+    servers=(etcd-3.5 haproxy-newest consul consul-template mariadb postgresql pgbouncer openssl)
     integration_tags="$suite"
     ;;
   *) usage_error "unknown suite '$suite'" ;;

@@ -1,6 +1,7 @@
 package io.heliograph.it.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
@@ -110,6 +111,19 @@ class SetupScriptsTest {
                         "skipped: needs consul: OneIT (2), TwoIT (1)",
                         "skipped: no reason given: ThreeTest (1)",
                         "1 passed, 0 failed, 4 skipped");
+    }
+
+    @Test
+    void when_the_mirror_has_no_consul_then_it_comes_from_conda_forge() throws IOException {
+        Files.writeString(root.resolve("os-release"), "ID=debian\nVERSION_CODENAME=bookworm\n");
+        fake("dpkg", "exit 1");
+        fake("apt-get", "exit 100");
+        fake("micromamba", "mkdir -p \"$6/bin\" && cp /bin/true \"$6/bin/$9\"");
+
+        run("OS_RELEASE=./os-release integration-tests/install-servers.sh consul");
+
+        assumeThat(Path.of("/usr/bin/consul")).doesNotExist();
+        assertThat(root.resolve("integration-tests/.servers/bin/consul")).isExecutable();
     }
 
     /** The fakes of id and sudo keep the script from changing this machine. */

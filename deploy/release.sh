@@ -140,7 +140,7 @@ Version: $1
 Architecture: all
 Maintainer: ${maintainer:-Local build <root@localhost>}
 Installed-Size: $(du -sk --exclude=DEBIAN "$2" | cut -f1)
-Depends: default-jre-headless (>= 2:1.17) | java17-runtime-headless, adduser
+Depends: default-jre-headless (>= 2:1.17) | java17-runtime-headless, adduser, curl, procps
 Section: database
 Priority: optional
 Description: master discovery and failover for replicated databases

@@ -330,7 +330,8 @@ public record OrchestratorClustersApi(
     }
 
     private CompletableFuture<ApiResponse> beginDowntime(ApiRequest request) {
-        String text = request.path("duration").isEmpty() ? "1h" : request.path("duration");
+        // the default is that of orchestrator (go/inst/downtime_dao.go)
+        String text = request.path("duration").isEmpty() ? "10m" : request.path("duration");
         Duration time;
         try {
             time = Pauses.parseDuration(weeksAsDays(text));

@@ -198,6 +198,17 @@ class OrchestratorApiTest {
     }
 
     @Test
+    void when_a_downtime_has_no_duration_then_it_lasts_ten_minutes() throws Exception {
+        useRealClock();
+        HostPort replica = monitorLab();
+
+        node.client.get("/api/begin-downtime/db2/3311/me/reboot");
+
+        assertThat(Duration.ofMillis(pausedUntil(replica) - System.currentTimeMillis()))
+                .isBetween(Duration.ofMinutes(9), Duration.ofMinutes(11));
+    }
+
+    @Test
     void when_a_downtime_begins_with_an_empty_owner_then_it_does_not_end() {
         HostPort replica = monitorLab();
 

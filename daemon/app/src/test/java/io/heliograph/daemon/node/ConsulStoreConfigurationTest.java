@@ -90,6 +90,14 @@ class ConsulStoreConfigurationTest {
                                 + " CONSUL_HTTP_TOKEN_FILE, CONSUL_CACERT"));
     }
 
+    @Test
+    void when_a_namespace_or_a_partition_is_set_then_the_note_names_it() throws Exception {
+        ConsulStore store =
+                load("url: 'http://localhost:8500'", Map.of("CONSUL_NAMESPACE", "a", "CONSUL_PARTITION", "b"));
+
+        assertThat(store.environment().note()).endsWith("ignores CONSUL_NAMESPACE, CONSUL_PARTITION");
+    }
+
     @ParameterizedTest
     @CsvSource({
         "http://127.0.0.1:8500, '', true",

@@ -121,7 +121,7 @@ public interface StoreAdapter extends AutoCloseable {
         return Map.of();
     }
 
-    /** Why some services are not published although their keys are, in one line; empty if there are none. */
+    /** Why some services are missing or wrong although their keys are right, in one line; empty if there are none. */
     default String serviceProblem() {
         return "";
     }

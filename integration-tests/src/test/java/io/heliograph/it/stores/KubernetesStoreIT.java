@@ -130,6 +130,29 @@ class KubernetesStoreIT {
     }
 
     @Test
+    void when_a_service_has_a_second_slice_then_that_is_a_problem_until_it_is_deleted() throws Exception {
+        List<WriteSet> delivered = List.of(cluster(HEAD, 7));
+        store.deliver(delivered);
+        Path second = Files.writeString(
+                login.resolve("second.yaml"),
+                """
+                apiVersion: discovery.k8s.io/v1
+                kind: EndpointSlice
+                metadata: {name: left-over, labels: {kubernetes.io/service-name: orders-master}}
+                addressType: IPv4
+                endpoints: [{addresses: [10.0.0.99]}]
+                """);
+        kubectl("apply", "--filename=" + second);
+
+        assertThat(store.findServiceDrift(delivered)).isEmpty();
+        assertThat(store.serviceProblem()).contains("left-over");
+
+        kubectl("delete", "--filename=" + second);
+        store.findServiceDrift(delivered);
+        assertThat(store.serviceProblem()).isEmpty();
+    }
+
+    @Test
     void when_another_node_has_written_a_newer_revision_then_a_remembered_version_does_not_overwrite_it()
             throws Exception {
         deliver(store, cluster(HEAD, 7));

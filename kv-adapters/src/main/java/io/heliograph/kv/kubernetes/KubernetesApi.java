@@ -223,7 +223,7 @@ final class KubernetesApi implements AutoCloseable {
         String next = "";
         do {
             ReadBudget budget = new ReadBudget(Math.min(remainingBytes, StoreAdapter.MAX_READ_BYTES));
-            Page<T> page = page(type, "&limit=" + PAGE + "&continue=" + encoded(next), budget);
+            Page<T> page = page(type, selector(type) + "&limit=" + PAGE + "&continue=" + encoded(next), budget);
             remainingBytes -= budget.used();
             page.items().forEach(each -> all.add(summary.apply(each)));
             next = page.metadata().getContinue();
@@ -248,14 +248,20 @@ final class KubernetesApi implements AutoCloseable {
         return found;
     }
 
-    /** The current {@code resourceVersion} of the list. */
-    String version(Class<? extends HasMetadata> type) throws Failure {
-        return page(type, "&limit=1", new ReadBudget()).metadata().getResourceVersion();
+    /** The first objects that match a label selector; at most {@value #PAGE}. */
+    <T extends HasMetadata> List<T> firstMatching(Class<T> type, String selector) throws Failure {
+        return page(type, "?labelSelector=" + encoded(selector) + "&limit=" + PAGE, new ReadBudget())
+                .items();
     }
 
-    private <T extends HasMetadata> Page<T> page(Class<T> type, String options, ReadBudget budget) throws Failure {
+    /** The current {@code resourceVersion} of the list. */
+    String version(Class<? extends HasMetadata> type) throws Failure {
+        return page(type, selector(type) + "&limit=1", new ReadBudget()).metadata().getResourceVersion();
+    }
+
+    private <T extends HasMetadata> Page<T> page(Class<T> type, String query, ReadBudget budget) throws Failure {
         return send(
-                request(type, selector(type) + options),
+                request(type, query),
                 body -> JSON.readValue(body, JSON.getTypeFactory().constructParametricType(Page.class, type)),
                 budget);
     }

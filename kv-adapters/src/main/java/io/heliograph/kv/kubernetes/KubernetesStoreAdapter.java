@@ -36,6 +36,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import com.google.common.collect.Lists;
+import io.heliograph.kv.ErrorMessages;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,6 +71,9 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
 
     private static final int PARALLEL_WRITES = 16;
 
+    /** Keeps the URL of a request below 8 KiB. */
+    private static final int NAMES_PER_SELECTOR = 100;
+
     private final KubernetesSettings settings;
     private final KubernetesApi api;
     private final MasterObjects objects;
@@ -87,6 +92,7 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
             new LinkedBlockingQueue<>(), // holds one batch at most
             new DefaultThreadFactory("kubernetes-writer", true));
     private volatile Owner owner;
+    private volatile String serviceProblem = "";
 
     private KubernetesStoreAdapter(KubernetesSettings settings) throws IOException {
         this.settings = settings;
@@ -264,7 +270,34 @@ public final class KubernetesStoreAdapter implements StoreAdapter {
                         "the Service " + name + " is missing, or has a selector, another port or another label");
             }
         }
+        List<String> published = names.stream().filter(slices::containsKey).toList();
+        serviceProblem = request("reading other EndpointSlices", () -> findForeignSlice(published));
         return drift;
+    }
+
+    /**
+     * kube-proxy uses all EndpointSlices of a Service. Kubernetes keeps those that a selector has created, even after
+     * the selector is removed (its issue 118376).
+     *
+     * @return the problem; empty if there is none
+     */
+    private String findForeignSlice(List<String> services) throws Failure {
+        for (List<String> some : Lists.partition(services, NAMES_PER_SELECTOR)) {
+            for (EndpointSlice slice : api.firstMatching(EndpointSlice.class, MasterObjects.foreignSlicesOf(some))) {
+                if (MasterObjects.divertsConnections(slice)) {
+                    return "the EndpointSlice "
+                            + ErrorMessages.oneLine(slice.getMetadata().getName())
+                            + ", which Heliograph has not created, takes some connections of a master's Service:"
+                            + " delete it, and any Endpoints object of that Service";
+                }
+            }
+        }
+        return "";
+    }
+
+    @Override
+    public String serviceProblem() {
+        return serviceProblem;
     }
 
     /** Whether the endpoints are those of the keys. */

@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.commons.lang3.StringUtils;
+import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -315,6 +316,18 @@ record MasterObjects(KubernetesSettings settings) {
         return type == Service.class
                 ? Map.of(MANAGED_BY, HELIOGRAPH)
                 : Map.of(MANAGED_BY, HELIOGRAPH, SLICE_MANAGED_BY, "heliograph.io");
+    }
+
+    /** Selects the EndpointSlices that others have added to these Services. */
+    static String foreignSlicesOf(Collection<String> services) {
+        return SERVICE_NAME + " in (" + String.join(",", services) + ")," + SLICE_MANAGED_BY + "!=heliograph.io";
+    }
+
+    /** Whether an EndpointSlice sends connections somewhere for a Service whose own slice has another name. */
+    static boolean divertsConnections(EndpointSlice object) {
+        ObjectMeta metadata = object.getMetadata();
+        return !orEmpty(object.getEndpoints()).isEmpty()
+                && !metadata.getName().equals(orEmpty(metadata.getLabels()).get(SERVICE_NAME));
     }
 
     static boolean hasLabels(HasMetadata object) {

@@ -27,6 +27,10 @@ record ConnectString(List<String> servers, String root) {
         if (root.contains("//")) {
             throw new IllegalArgumentException("not a ZooKeeper path: '" + root + "'");
         }
+        if (root.contains(",")) {
+            throw new IllegalArgumentException("the path '" + root
+                    + "' has a comma; write the path once, after the last server, as in zk1,zk2/path");
+        }
         List<String> servers = Arrays.stream(hosts.split(",", -1))
                 .map(String::strip)
                 .map(ConnectString::withPort)

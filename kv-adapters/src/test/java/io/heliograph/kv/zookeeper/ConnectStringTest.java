@@ -28,7 +28,7 @@ class ConnectStringTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", ",", "a,", ":2181", "a:b", "a:123456", "/path", "a//b"})
+    @ValueSource(strings = {"", ",", "a,", ":2181", "a:b", "a:123456", "/path", "a//b", "a/db,b/db"})
     void when_a_server_or_the_path_is_malformed_then_it_is_rejected(String text) {
         assertThatThrownBy(() -> ConnectString.parse(text)).isInstanceOf(IllegalArgumentException.class);
     }

@@ -27,7 +27,12 @@ public final class HostLocal {
 
     /** Whether the host is an IP address or {@code localhost}: it says itself which address is meant. */
     public static boolean isExplicit(String host) {
-        return isAddress(host, address -> true) || isLoopback(host);
+        return isAddress(host) || isLoopback(host);
+    }
+
+    /** Whether the host is an IP address, and so needs no lookup. */
+    static boolean isAddress(String host) {
+        return isAddress(host, address -> true);
     }
 
     /** An IPv4-mapped IPv6 address is tested as its IPv4 address. */

@@ -21,6 +21,7 @@ import io.heliograph.core.delivery.DisputedMasters;
 import io.heliograph.core.delivery.NewerMasters;
 import io.heliograph.core.delivery.StoreEpochs;
 import io.heliograph.core.delivery.StoreRecorder;
+import io.heliograph.core.log.LogOutput;
 import io.heliograph.core.log.Logging;
 import io.heliograph.core.masters.AddressRefresher;
 import io.heliograph.core.masters.AddressResolver;
@@ -39,6 +40,7 @@ import io.heliograph.daemon.metrics.Metrics;
 import io.heliograph.daemon.node.Bootstrap;
 import io.heliograph.daemon.node.DataDirectory;
 import io.heliograph.daemon.node.FileReload;
+import io.heliograph.daemon.node.NodeResolver;
 import io.heliograph.daemon.node.ProcessFailStop;
 import io.heliograph.daemon.node.SecurityWarnings;
 import io.heliograph.daemon.node.SelfCheck;
@@ -72,6 +74,7 @@ import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -135,6 +138,7 @@ public final class Daemon implements AutoCloseable {
             throws StartupException, IOException, CorruptLogException, NotBootstrappedException {
         Logging logging = Logging.ofProcess();
         logging.apply(configuration.log());
+        NodeResolver resolver = parts.add(NodeResolver.install());
         SighupHandler sighup = SighupHandler.listen();
         SecurityWarnings.ofListeners(configuration).forEach(LOG::warn);
         checkOpenFiles(configuration);
@@ -178,7 +182,7 @@ public final class Daemon implements AutoCloseable {
                 log,
                 machine::state,
                 () -> epochs.highest(EPOCH_TIMEOUT),
-                parts.add(new AddressResolver()),
+                parts.add(new AddressResolver(resolver.dns())),
                 InstantSource.system(),
                 configuration.kv().masterPrefix(),
                 configuration.http().requestTimeout(),
@@ -227,7 +231,7 @@ public final class Daemon implements AutoCloseable {
                 delivery,
                 recorder,
                 delivery::isOpen,
-                () -> warnings(delivery, newer, check, notifier, writes, controller));
+                () -> warnings(delivery, newer, check, notifier, writes, controller, resolver));
         registerMetrics(node, controller, metrics);
         metrics.watchRejectedLogins(authenticator::rejectedLogins);
         FileReload reload = new FileReload(loader, configuration, stores, snapshots::delay, logging::apply, next -> {
@@ -250,6 +254,9 @@ public final class Daemon implements AutoCloseable {
         parts.add(PeriodicTask.start("store-recorder", StoreRecorder.PAUSE, recorder::recordChanges));
         parts.add(PeriodicTask.start("health", HealthCollector.PAUSE, health::refresh));
         startTasks(node, writes, parts);
+        Runnable keepHosts = () -> resolver.known().keep(hosts(stores, log));
+        keepHosts.run();
+        parts.add(PeriodicTask.start("known-hosts", NodeResolver.PAUSE, keepHosts));
         parts.add(new PeriodicTask(
                         "newer-masters",
                         NewerMasters.PAUSE,
@@ -274,6 +281,14 @@ public final class Daemon implements AutoCloseable {
         return new Daemon(node, server, parts);
     }
 
+    /** What this node must reach to deliver a new master. */
+    private static List<String> hosts(StoreManager stores, ReplicatedLog log) {
+        return Stream.concat(
+                        stores.hosts().stream(),
+                        log.members().stream().map(member -> HostPort.parse(member.raft()).host()))
+                .toList();
+    }
+
     private static boolean isDecided(WriteOutcome outcome) {
         return outcome instanceof WriteOutcome.Committed || outcome instanceof WriteOutcome.Refused;
     }
@@ -295,7 +310,11 @@ public final class Daemon implements AutoCloseable {
         variables.put(
                 "HELIOGRAPH_SAVE_DIRECTORY",
                 configuration.node().dataDir().resolve("errant").toString());
-        variables.put("JAVA_HOME", System.getProperty("java.home"));
+        Path java = Path.of(System.getProperty("java.home"));
+        // an update can delete this Java, and the start script then finds its successor
+        if (Files.exists(java.resolve("bin/java"))) {
+            variables.put("JAVA_HOME", java.toString());
+        }
         return variables;
     }
 
@@ -428,7 +447,8 @@ public final class Daemon implements AutoCloseable {
             SelfCheck check,
             Notifier notifier,
             WriteService writes,
-            LiveController controller) {
+            LiveController controller,
+            NodeResolver resolver) {
 
         return Stream.of(
                         delivery.replicaListWarnings().stream(),
@@ -436,7 +456,9 @@ public final class Daemon implements AutoCloseable {
                         check.warnings().stream(),
                         controller.overload().stream(),
                         notifier.warnings().stream(),
-                        writes.addressWarning().stream())
+                        writes.addressWarning().stream(),
+ resolver.warning().stream(),
+ LogOutput.ofProcess().warning().stream())
                 .flatMap(each -> each)
                 .toList();
     }
@@ -448,6 +470,7 @@ public final class Daemon implements AutoCloseable {
                 .filter(cluster -> cluster.policy().isAutomatic())
                 .isPresent());
         metrics.watchLags(() -> controller.lags(controller.statuses().keySet()));
+        metrics.watchLog(LogOutput.ofProcess());
         metrics.watchRaft(node.log()::status);
         metrics.watchStores(node.delivery()::status);
         metrics.watchHistory(

@@ -1,6 +1,7 @@
 package io.heliograph.it.daemon;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.heliograph.it.servers.Commands;
 import java.io.File;
@@ -23,6 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StartScriptIT {
 
     private static final String FROM_ARCHIVE = "io.heliograph.daemon.cli.Main source: shared objects file (top)";
+
+    private static final String JAVA_8 = "echo 'openjdk version \"1.8.0_392\"' >&2; [ $1 = -version ]";
 
     @TempDir
     private Path directory;
@@ -78,6 +81,29 @@ class StartScriptIT {
         CliResult result = Distribution.cli(List.of(command, "--help"), environment);
         assertThat(result.exitCode()).as(result.toString()).isZero();
         assertThat(result.stdout()).contains("-XX:+Use" + collector + "GC");
+    }
+
+    /** A Java home without a file {@code release}. */
+    private Path javaHome(String script) throws Exception {
+        Path java = Files.createDirectories(directory.resolve("jre/bin")).resolve("java");
+        Files.writeString(java, "#!/bin/sh\n" + script + "\n").toFile().setExecutable(true);
+        return directory.resolve("jre");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {JAVA_8, "exit 1"})
+    void when_java_home_is_old_or_tells_no_version_then_the_script_asks_for_java_17(String java) throws Exception {
+        CliResult result = Distribution.cli(List.of("--version"), Map.of("JAVA_HOME", javaHome(java).toString()));
+        assertThat(result.exitCode()).isEqualTo(2);
+        assertThat(result.stderr()).contains("Java 17").hasLineCount(1);
+    }
+
+    @Test
+    void when_the_default_java_is_old_then_an_installed_newer_one_runs() throws Exception {
+        assumeThat(Path.of(System.getProperty("java.home"))).startsWithRaw(Path.of("/usr/lib/jvm"));
+        String path = javaHome(JAVA_8).resolve("bin") + ":" + System.getenv("PATH");
+        CliResult result = Distribution.cli(List.of("--version"), Map.of("JAVA_HOME", "", "PATH", path));
+        assertThat(result.exitCode()).as(result.toString()).isZero();
     }
 
     /** Cron jobs run without a locale. The error message must repeat the argument unchanged. */

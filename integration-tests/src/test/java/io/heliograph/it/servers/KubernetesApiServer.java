@@ -31,7 +31,7 @@ public final class KubernetesApiServer implements AutoCloseable {
     private KubernetesApiServer(List<String> commandPrefix, Path bin) throws IOException {
         this.commandPrefix = commandPrefix;
         this.bin = bin;
-        tls = certificates.issue("kubernetes", "127.0.0.1");
+        tls = certificates.issue("kubernetes", "127.0.0.1,kubernetes.test");
         Path tokens = Files.writeString(tls.resolve("tokens.csv"), token + ",admin,admin,system:masters\n");
         String etcd = "http://" + FreePorts.nextAddress();
         int port = FreePorts.next();

@@ -1,6 +1,7 @@
 package io.heliograph.kv.jdbc;
 
 import io.heliograph.kv.Owner;
+import io.heliograph.net.UrlHosts;
 import java.io.File;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -98,6 +99,11 @@ public record JdbcSettings(
      */
     public static Optional<String> unverifiedTlsOf(String url) {
         return UNVERIFIED_TLS.matcher(url).results().map(MatchResult::group).findFirst();
+    }
+
+    /** The hosts that a JDBC URL names; none for SQLite. */
+    public static List<String> hostsOf(String url) {
+        return url.startsWith("jdbc:sqlite:") ? List.of() : UrlHosts.of(url);
     }
 
     /** The decoded value of an option in the URL. */

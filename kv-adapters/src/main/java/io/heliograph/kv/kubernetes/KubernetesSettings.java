@@ -48,6 +48,15 @@ public record KubernetesSettings(
                     .toList();
         }
 
+        /** The URL of the API server; empty if the login cannot be read. */
+        default Optional<String> server() {
+            try {
+                return Optional.of(KubernetesApi.configOf(this).getMasterUrl());
+            } catch (IOException e) {
+                return Optional.empty(); // no adapter can be opened with it
+            }
+        }
+
         /**
          * The setting that skips the check of the API server's certificate; empty if there is none, or the login cannot
          * be read.

@@ -185,6 +185,10 @@ final class ZooKeeperConnection implements AutoCloseable {
             ZKClientConfig created = new ZKClientConfig();
             created.setProperty(ZKClientConfig.ZOOKEEPER_REQUEST_TIMEOUT, Integer.toString(timeoutMillis));
             created.setProperty(ZKConfig.JUTE_MAXBUFFER, Integer.toString(MAX_RESPONSE_BYTES));
+            if (System.getProperty("java.security.auth.login.config") == null) {
+                // only Kerberos needs this reverse lookup, which blocks each connection while DNS is down
+                created.setProperty(ZKClientConfig.ZK_SASL_CLIENT_CANONICALIZE_HOSTNAME, "false");
+            }
             if (tls != null) {
                 tls.configure(created);
             } else {

@@ -2,6 +2,7 @@ package io.heliograph.daemon.cli;
 
 import io.heliograph.core.config.Configuration;
 import io.heliograph.core.config.ConfigurationException;
+import io.heliograph.core.log.LogOutput;
 import io.heliograph.daemon.Daemon;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.daemon.node.StartupException;
@@ -33,13 +34,21 @@ final class ServerCommand implements Callable<Integer> {
         Security.setProperty("networkaddress.cache.negative.ttl", "0");
         SLF4JBridgeHandler.removeHandlersForRootLogger();
         SLF4JBridgeHandler.install();
-        Daemon daemon = Daemon.start(configuration, config.file, config::load);
+        LogOutput output = LogOutput.ofProcess();
+        output.replaceConsole();
+        Daemon daemon;
+        try {
+            daemon = Daemon.start(configuration, config.file, config::load);
+        } finally {
+            output.flush();
+        }
         Systemd.ready();
         CountDownLatch stopped = new CountDownLatch(1);
         Runtime.getRuntime()
                 .addShutdownHook(new Thread(
                         () -> {
                             daemon.close();
+ output.flush();
                             stopped.countDown();
                         },
                         "shutdown"));

@@ -4,6 +4,7 @@ import io.heliograph.command.failover.Step;
 import io.heliograph.core.config.Version;
 import io.heliograph.core.delivery.DeliveryMetrics;
 import io.heliograph.core.delivery.StoreStatus;
+import io.heliograph.core.log.LogOutput;
 import io.heliograph.core.text.SafeText;
 import io.heliograph.daemon.health.ClusterReport;
 import io.heliograph.daemon.health.Health;
@@ -172,6 +173,19 @@ public final class Metrics implements DeliveryMetrics {
 
     private synchronized long rejectedLogins() {
         return rejectedLogins.getAsLong();
+    }
+
+    /** Adds the counts of dropped log lines. */
+    public void watchLog(LogOutput output) {
+        droppedLines("audit", output, LogOutput::droppedAuditLines);
+        droppedLines("other", output, LogOutput::droppedOtherLines);
+    }
+
+    private void droppedLines(String kind, LogOutput output, ToDoubleFunction<LogOutput> count) {
+        FunctionCounter.builder("heliograph.log.dropped.lines", output, count)
+                .description("Log lines that were dropped, because the output was blocked or failed")
+                .tag("kind", kind)
+                .register(registry);
     }
 
     /** Adds the metrics of the Raft group. */

@@ -1,5 +1,6 @@
 package io.heliograph.daemon.node;
 
+import io.heliograph.core.log.LogOutput;
 import io.heliograph.raft.FailStop;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,8 +13,7 @@ public final class ProcessFailStop implements FailStop {
     @Override
     public void stop(int exitCode, String message, Throwable cause) {
         LOG.debug("Process stopped", cause);
-        System.err.println("heliograph: " + message);
-        System.err.flush();
+        LogOutput.ofProcess().writeLast("heliograph: " + message);
         Runtime.getRuntime().halt(exitCode);
     }
 }

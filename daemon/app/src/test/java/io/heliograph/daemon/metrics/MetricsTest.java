@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.heliograph.command.failover.Step;
 import io.heliograph.core.condition.Condition;
 import io.heliograph.core.delivery.StoreStatus;
+import io.heliograph.core.log.LogOutput;
 import io.heliograph.daemon.health.Health;
 import io.heliograph.daemon.health.Problem;
 import io.heliograph.daemon.health.Reports;
@@ -134,6 +135,7 @@ class MetricsTest {
                 "orders"::equals);
         metrics.watchRaft(() -> new RaftStatus("dc1", RaftRole.LEADER, 7, "dc1", true, Duration.ZERO, 12, 11, 10));
         metrics.watchWaits(() -> 3);
+        metrics.watchLog(LogOutput.ofProcess());
         metrics.watchHealth(() -> new Health(
                 List.of(),
                 List.of(Reports.cluster("orders", ClusterStatus.INITIAL, Reports.oldMasterIn("dc3"))),

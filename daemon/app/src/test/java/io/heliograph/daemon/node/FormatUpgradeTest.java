@@ -24,6 +24,7 @@ import io.heliograph.raft.atomix.AtomixReplicatedLog;
 import io.heliograph.raft.atomix.OfflineRaftDirectory;
 import io.heliograph.testing.FreePorts;
 import io.heliograph.testing.Patience;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -55,7 +56,7 @@ class FormatUpgradeTest {
     private final Map<String, GroupMember> members = new TreeMap<>();
     private final Map<String, Node> running = new TreeMap<>();
     private final List<String> failStops = new CopyOnWriteArrayList<>();
-    private final AddressResolver resolver = new AddressResolver();
+    private final AddressResolver resolver = new AddressResolver(InetAddress::getAllByName);
     private int written;
 
     @AfterEach

@@ -10,6 +10,7 @@ import io.heliograph.kv.jdbc.JdbcSettings;
 import io.heliograph.kv.kubernetes.KubernetesSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperAccessSettings;
 import io.heliograph.kv.zookeeper.ZooKeeperTlsSettings;
+import io.heliograph.net.UrlHosts;
 import io.heliograph.raft.TlsFiles;
 import io.heliograph.raft.net.TlsContext;
 import io.heliograph.raft.net.TlsFilesException;
@@ -423,6 +424,9 @@ public record Configuration(
             return Binder.files("", this, key -> true).toList();
         }
 
+        /** The host names and IP addresses of its servers, without brackets. Can read a file. */
+        List<String> hosts();
+
         /** The setting that skips the check of the server's certificate or name; empty if there is none. */
         default Optional<String> unverifiedTls() {
             return Optional.empty();
@@ -579,6 +583,11 @@ public record Configuration(
             return environment.isVerified() ? Optional.empty() : Optional.of("CONSUL_HTTP_SSL_VERIFY=false");
         }
 
+        @Override
+        public List<String> hosts() {
+            return UrlHosts.of(url);
+        }
+
         ConsulStore with(ConsulEnvironment variables, KeyLayout layout) {
             return new ConsulStore(
                     name,
@@ -604,7 +613,13 @@ public record Configuration(
             @Key(type = "servers, and a path") String connect,
             @Key(inline = true) ZooKeeperAccess access,
             @Key(inline = true) StoreOptions options)
-            implements Store {}
+            implements Store {
+
+        @Override
+        public List<String> hosts() {
+            return UrlHosts.of("//" + connect);
+        }
+    }
 
     /** ACL of the znodes that this node creates. */
     public enum Acl {
@@ -683,6 +698,11 @@ public record Configuration(
             return JdbcSettings.unverifiedTlsOf(url);
         }
 
+        @Override
+        public List<String> hosts() {
+            return JdbcSettings.hostsOf(url);
+        }
+
         /** Omits the URL, which can contain secrets. */
         @Override
         public String toString() {
@@ -713,6 +733,11 @@ public record Configuration(
          */
         public @Nullable String password() {
             return passwordFile == null ? null : Section.secret(passwordFile);
+        }
+
+        @Override
+        public List<String> hosts() {
+            return endpoints.stream().flatMap(url -> UrlHosts.of(url).stream()).toList();
         }
     }
 
@@ -777,6 +802,11 @@ public record Configuration(
         @Override
         public Optional<String> unverifiedTls() {
             return login().unverifiedTls();
+        }
+
+        @Override
+        public List<String> hosts() {
+            return login().server().map(UrlHosts::of).orElse(List.of());
         }
 
         Path accountDirectory() {

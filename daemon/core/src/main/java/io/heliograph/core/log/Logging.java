@@ -6,6 +6,7 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.encoder.Encoder;
 import io.heliograph.core.config.Configuration;
 import io.heliograph.core.config.Configuration.LogFormat;
 import java.util.HashMap;
@@ -59,8 +60,11 @@ public final class Logging {
         Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
         Iterator<Appender<ILoggingEvent>> appenders = root.iteratorForAppenders();
         while (appenders.hasNext()) {
-            if (appenders.next() instanceof OutputStreamAppender<ILoggingEvent> stream
-                    && stream.getEncoder() instanceof LineEncoder lines) {
+            Appender<ILoggingEvent> appender = appenders.next();
+            Encoder<ILoggingEvent> encoder = appender instanceof LogOutput output
+                    ? output.encoder()
+                    : appender instanceof OutputStreamAppender<ILoggingEvent> stream ? stream.getEncoder() : null;
+            if (encoder instanceof LineEncoder lines) {
                 lines.json(format == LogFormat.JSON);
             }
         }

@@ -64,11 +64,7 @@ public final class AddressResolver implements AutoCloseable {
 
     private final NameLookup names;
 
-    public AddressResolver() {
-        this(InetAddress::getAllByName);
-    }
-
-    AddressResolver(NameLookup.Resolver resolver) {
+    public AddressResolver(NameLookup.Resolver resolver) {
         this.names = new NameLookup(resolver);
     }
 

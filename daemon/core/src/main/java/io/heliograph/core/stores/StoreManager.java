@@ -65,6 +65,7 @@ public final class StoreManager implements AutoCloseable {
     private final Owner owner;
     private final Executor scanner = scanner();
     private final Map<String, OpenStore> open = new LinkedHashMap<>();
+    private volatile List<OpenStore> started = List.of();
     private boolean closed;
 
     public StoreManager(Delivery delivery, Owner owner) {
@@ -137,7 +138,13 @@ public final class StoreManager implements AutoCloseable {
             open.remove(gone).remove();
             changes.add("store " + gone + " removed");
         }
+        started = List.copyOf(open.values());
         return changes;
+    }
+
+    /** The hosts of all stores. Does not block. */
+    public List<String> hosts() {
+        return started.stream().flatMap(each -> each.hosts.stream()).toList();
     }
 
     /** Waits until each store with {@code datacenters: all} has asked its agent once; at most the store's timeout. */
@@ -166,6 +173,7 @@ public final class StoreManager implements AutoCloseable {
 
         private @Nullable DatacenterDiscovery discovery;
         private boolean stopped;
+        private volatile List<String> hosts = List.of();
 
         OpenStore(Store store) {
             this.store = store;
@@ -177,6 +185,7 @@ public final class StoreManager implements AutoCloseable {
          * @throws IOException if the store cannot be opened; the message is one line
          */
         void open() throws IOException {
+            inspect();
             try {
                 if (store instanceof ConsulStore consul) {
                     open(consul);
@@ -220,9 +229,15 @@ public final class StoreManager implements AutoCloseable {
                     () -> {
                         StoreAdapter adapter = opener.read();
                         store.tlsWarning().ifPresent(LOG::warn);
+                        inspect();
                         return new RedactingAdapter(adapter, redactor());
                     },
                     InstantSource.system());
+        }
+
+        /** Only when the store's files change, because reading a kubeconfig can run a program. */
+        private void inspect() {
+            hosts = store.hosts();
         }
 
         private Redactor redactor() {

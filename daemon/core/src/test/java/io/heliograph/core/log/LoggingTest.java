@@ -14,6 +14,7 @@ import io.heliograph.core.config.Configuration.LogLevel;
 import io.heliograph.core.config.Defaults;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -87,6 +88,18 @@ class LoggingTest {
             logging.apply(new Log(each, Map.of(), LogFormat.TEXT));
             assertThat(level("some")).hasToString(each.name());
         }
+    }
+
+    @Test
+    void when_the_server_has_replaced_the_console_then_the_format_still_changes() {
+        ByteArrayOutputStream replaced = new ByteArrayOutputStream();
+        LogOutput output = new LogOutput(replaced, InstantSource.system());
+        output.replaceConsole(context.getLogger(Logger.ROOT_LOGGER_NAME));
+        logging.apply(new Log(LogLevel.INFO, Map.of(), LogFormat.JSON));
+        context.getLogger("io.heliograph.daemon.A").info("hello");
+        output.flush();
+        assertThat(replaced.toString(StandardCharsets.UTF_8)).startsWith("{").hasLineCount(1);
+        assertThat(lines()).isEmpty();
     }
 
     @Test

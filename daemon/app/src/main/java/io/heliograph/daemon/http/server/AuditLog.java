@@ -1,6 +1,7 @@
 package io.heliograph.daemon.http.server;
 
 import io.heliograph.core.auth.Caller;
+import io.heliograph.core.log.LogOutput;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -17,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class AuditLog {
 
-    private static final Logger LOG = LoggerFactory.getLogger("io.heliograph.audit");
+    private static final Logger LOG = LoggerFactory.getLogger(LogOutput.AUDIT);
     /** Why the operator makes a change, percent-encoded. */
     private static final String REASON = "Heliograph-Reason";
 

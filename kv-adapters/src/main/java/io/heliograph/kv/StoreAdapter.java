@@ -121,6 +121,11 @@ public interface StoreAdapter extends AutoCloseable {
         return Map.of();
     }
 
+    /** Whether the newest connection has tried TLS, and then logged in without it. Does not block. */
+    default boolean isLoginUnencrypted() {
+        return false;
+    }
+
     /** Why some services are missing or wrong although their keys are right, in one line; empty if there are none. */
     default String serviceProblem() {
         return "";

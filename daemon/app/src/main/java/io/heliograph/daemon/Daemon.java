@@ -10,6 +10,7 @@ import io.heliograph.core.auth.Authenticator;
 import io.heliograph.core.auth.KnownTokens;
 import io.heliograph.core.auth.Tokens;
 import io.heliograph.core.condition.ActiveCondition;
+import io.heliograph.core.condition.UnencryptedSecret;
 import io.heliograph.core.config.Configuration;
 import io.heliograph.core.config.ConfigurationException;
 import io.heliograph.core.config.Reload;
@@ -231,7 +232,7 @@ public final class Daemon implements AutoCloseable {
                 delivery,
                 recorder,
                 delivery::isOpen,
-                () -> warnings(delivery, newer, check, notifier, writes, controller, resolver));
+                () -> warnings(delivery, newer, check, notifier, writes, controller, resolver, stores));
         registerMetrics(node, controller, metrics);
         metrics.watchRejectedLogins(authenticator::rejectedLogins);
         FileReload reload = new FileReload(loader, configuration, stores, snapshots::delay, logging::apply, next -> {
@@ -448,7 +449,7 @@ public final class Daemon implements AutoCloseable {
             Notifier notifier,
             WriteService writes,
             LiveController controller,
-            NodeResolver resolver) {
+            NodeResolver resolver, StoreManager stores) {
 
         return Stream.of(
                         delivery.replicaListWarnings().stream(),
@@ -458,6 +459,7 @@ public final class Daemon implements AutoCloseable {
                         notifier.warnings().stream(),
                         writes.addressWarning().stream(),
  resolver.warning().stream(),
+ UnencryptedSecret.condition(stores.unencrypted()).stream(),
  LogOutput.ofProcess().warning().stream())
                 .flatMap(each -> each)
                 .toList();

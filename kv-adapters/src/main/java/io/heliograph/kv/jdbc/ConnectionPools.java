@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +34,7 @@ final class ConnectionPools implements AutoCloseable {
     private @Nullable HikariDataSource writer;
     private @Nullable HikariDataSource reader;
     private boolean closed;
+    private volatile boolean isLoginUnencrypted;
 
     ConnectionPools(JdbcSettings settings) {
         this.settings = settings;
@@ -46,6 +48,11 @@ final class ConnectionPools implements AutoCloseable {
     /** Waits for a connection, at most for the configured timeout. */
     Connection reader() throws SQLException {
         return readerPool().getConnection();
+    }
+
+    /** As {@link io.heliograph.kv.StoreAdapter#isLoginUnencrypted}. */
+    boolean isLoginUnencrypted() {
+        return isLoginUnencrypted;
     }
 
     /** Closes a connection of {@link #writer} that was returned, because it may be the cause of a failure. */
@@ -98,8 +105,11 @@ final class ConnectionPools implements AutoCloseable {
             properties.put("requireAuth", "!password");
         }
         String url = settings.dialect().driverUrl(settings.url());
-        config.setDataSource(withoutIsolation(
-                DataSource.class, new DriverDataSource(url, null, properties, settings.user(), settings.password())));
+        DataSource driver = new DriverDataSource(url, null, properties, settings.user(), settings.password());
+        Callable<Connection> connect = settings.prefersTls()
+                ? new PreferredTls(settings, properties, driver, isEncrypted -> isLoginUnencrypted = !isEncrypted)::connect
+                : driver::getConnection;
+        config.setDataSource(proxy(DataSource.class, driver, "getConnection", () -> withoutIsolation(connect.call())));
         config.setMinimumIdle(0);
         config.setMaximumPoolSize(size);
         config.setInitializationFailTimeout(-1);
@@ -114,14 +124,15 @@ final class ConnectionPools implements AutoCloseable {
      * invalid level -1 forever if its first connection breaks while it reads the default. {@link Transaction} sets the
      * level.
      */
-    private static <T> T withoutIsolation(Class<T> type, Object target) {
+    private static Connection withoutIsolation(Connection connection) {
+        return proxy(Connection.class, connection, "getTransactionIsolation", () -> Connection.TRANSACTION_NONE);
+    }
+
+    /** The target, with one method replaced. */
+    private static <T> T proxy(Class<T> type, T target, String replaced, Callable<?> replacement) {
         InvocationHandler handler = (proxy, method, arguments) -> {
             try {
-                return switch (method.getName()) {
-                    case "getTransactionIsolation" -> Connection.TRANSACTION_NONE;
-                    case "getConnection" -> withoutIsolation(Connection.class, method.invoke(target, arguments));
-                    default -> method.invoke(target, arguments);
-                };
+                return method.getName().equals(replaced) ? replacement.call() : method.invoke(target, arguments);
             } catch (InvocationTargetException e) {
                 throw e.getTargetException();
             }

@@ -1,6 +1,7 @@
 package io.heliograph.kv.jdbc;
 
 import io.heliograph.kv.Owner;
+import io.heliograph.net.HostLocal;
 import io.heliograph.net.UrlHosts;
 import java.io.File;
 import java.net.URLDecoder;
@@ -50,6 +51,8 @@ public record JdbcSettings(
             Pattern.compile("(?i)(?<=[?&])(sslMode=(trust|allow|prefer|required?|verify[-_]ca)"
                     + "|(trustServerCertificate|disableSslHostnameVerification)(=(true|1)?)?"
                     + "|sslfactory=[\\w.]*NonValidatingFactory)(?=&|$)");
+
+    private static final Pattern TLS_MODE = Pattern.compile("(?i)[?&(](sslMode|useSsl|ssl)(=|&|$)");
 
     private static final Pattern IN_MEMORY =
             Pattern.compile("jdbc:sqlite:((file:)?(:memory:)?(\\?.*)?|.*[?&]mode=memory.*)");
@@ -104,6 +107,13 @@ public record JdbcSettings(
     /** The hosts that a JDBC URL names; none for SQLite. */
     public static List<String> hostsOf(String url) {
         return url.startsWith("jdbc:sqlite:") ? List.of() : UrlHosts.of(url);
+    }
+
+    /** Whether a password goes to another machine, and the URL does not say whether to use TLS. */
+    boolean prefersTls() {
+        return (password != null || PASSWORD_IN_URL.matcher(url).find())
+                && !hostsOf(url).stream().allMatch(HostLocal::isLoopback)
+                && !TLS_MODE.matcher(url).find();
     }
 
     /** The decoded value of an option in the URL. */

@@ -72,6 +72,11 @@ public final class JdbcStoreAdapter implements StoreAdapter {
     }
 
     @Override
+    public boolean isLoginUnencrypted() {
+        return pools.isLoginUnencrypted();
+    }
+
+    @Override
     public void writeAs(Owner next) {
         owner = next;
     }

@@ -57,6 +57,18 @@ public record KubernetesSettings(
             }
         }
 
+        /** Whether a token or password goes to a server without TLS; false if the login cannot be read. */
+        default boolean isSentOverHttp() {
+            try {
+                Config config = KubernetesApi.configOf(this);
+                return config.getMasterUrl().startsWith("http:")
+                        && Stream.of(config.getOauthToken(), config.getAutoOAuthToken(), config.getPassword())
+                                .anyMatch(Objects::nonNull);
+            } catch (IOException e) {
+                return false; // no adapter can be opened with it
+            }
+        }
+
         /**
          * The setting that skips the check of the API server's certificate; empty if there is none, or the login cannot
          * be read.

@@ -2,6 +2,7 @@ package io.heliograph.daemon.node;
 
 import io.heliograph.core.config.Configuration;
 import io.heliograph.core.config.Loopback;
+import io.heliograph.core.stores.StoreSecrets;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -14,6 +15,9 @@ public final class SecurityWarnings {
     public static List<String> of(Configuration configuration) {
         List<String> warnings = new ArrayList<>(ofListeners(configuration));
         configuration.stores().forEach(store -> store.tlsWarning().ifPresent(warnings::add));
+        configuration.stores().stream()
+                .flatMap(store -> StoreSecrets.unencrypted(store).stream())
+                .forEach(secret -> warnings.add("STORE LOGIN NOT ENCRYPTED: " + secret.fact() + ". " + secret.step()));
         return warnings;
     }
 

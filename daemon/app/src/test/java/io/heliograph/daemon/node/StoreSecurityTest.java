@@ -1,6 +1,7 @@
 package io.heliograph.daemon.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.heliograph.core.config.ConfigFile;
 import io.heliograph.core.config.Configuration;
@@ -11,6 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The files that each store reads again, and its warning about TLS without verification. */
@@ -58,6 +60,58 @@ class StoreSecurityTest {
                 .asString()
                 .startsWith("STORE NOT VERIFIED: with " + url.replaceFirst(".*[?&]", "") + ",")
                 .doesNotContain("s3cret");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "type: consul, url: \"http://HOST:8500\", token-file: secret",
+                "type: etcd, endpoints: [\"http://[::1]:2379\", \"http://HOST:2379\"], user: u, password-file: secret",
+                "type: zookeeper, connect: HOST/path, auth-file: secret"
+            })
+    void when_a_login_has_no_tls_then_only_loopback_or_tls_none_permit_that(String store) throws Exception {
+        Files.writeString(directory.resolve("secret"), "user:s3cret");
+        String remote = store.replace("HOST", "far.example");
+
+        assertThat(SecurityWarnings.of(load(remote)))
+                .singleElement()
+                .asString()
+                .contains("far.example", "tls: none")
+                .doesNotContain("s3cret");
+        assertThat(SecurityWarnings.of(load(remote + ", tls: none"))).isEmpty();
+        assertThat(SecurityWarnings.of(load(store.replace("HOST", "localhost")))).isEmpty();
+        assertThat(SecurityWarnings.of(load(remote.replaceAll(", (user|token-file|auth-file).*", "")))).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "type: consul, url: \"https://far:8501\", tls: none",
+                "type: etcd, endpoints: [\"https://far:2379\"], tls: none",
+                "type: zookeeper, connect: far, tls: off",
+                "type: jdbc, url: \"jdbc:mariadb://far/m\", tls: none"
+            })
+    void when_tls_has_a_value_that_cannot_apply_then_it_is_refused(String store) {
+        assertThatThrownBy(() -> load(store))
+                .isInstanceOfSatisfying(ConfigurationException.class, e -> assertThat(e.problems())
+                        .singleElement()
+                        .asString()
+                        .contains("tls"));
+    }
+
+    @Test
+    void when_a_kubeconfig_sends_a_token_over_http_then_there_is_a_warning() throws Exception {
+        Files.writeString(
+                directory.resolve("kubeconfig"),
+                """
+                current-context: c
+                clusters: [{ name: c, cluster: { server: "http://api:8080" } }]
+                users: [{ name: u, user: { token: s3cret } }]
+                contexts: [{ name: c, context: { cluster: c, user: u } }]
+                """);
+        assertThat(SecurityWarnings.of(load("type: kubernetes, namespace: db, kubeconfig: kubeconfig")))
+                .anyMatch(line -> line.startsWith("STORE LOGIN NOT ENCRYPTED"));
     }
 
     @Test

@@ -61,6 +61,8 @@ final class Binder {
             if (components[i].isAnnotationPresent(Key.class)) {
                 values[i] = value(block, components[i]);
                 isComplete &= values[i] != null || !isRequired(components[i]);
+            } else if (components[i].getType() == boolean.class) {
+                values[i] = false;
             }
         }
         if (!isComplete) {

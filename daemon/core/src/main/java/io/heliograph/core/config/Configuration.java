@@ -461,6 +461,7 @@ public record Configuration(
      *     another node's store, so that the store stays current while that node is down. For example, `dc3/consul` is
      *     the store `consul` of the node dc3.
      * @param layout keys and values of a master
+     * @param permitsClearText whether the store has {@code tls: none}
      */
     public record StoreOptions(
             @Key(fallback = "5s", range = "100ms to 120s") Duration timeout,
@@ -468,11 +469,16 @@ public record Configuration(
             @Key(fallback = "repair") DriftPolicy drift,
             @Key(range = "1s to 86400s") Duration blankWithoutQuorum,
             @Key(type = "NODE/STORE") @Nullable String standbyFor,
-            @Key(block = Layout.class) KeyLayout layout) {
+            @Key(block = Layout.class) KeyLayout layout,
+ boolean permitsClearText) {
 
         /** A copy with this layout. */
         public StoreOptions withLayout(KeyLayout other) {
-            return new StoreOptions(timeout, verifyInterval, drift, blankWithoutQuorum, standbyFor, other);
+            return new StoreOptions(timeout, verifyInterval, drift, blankWithoutQuorum, standbyFor, other, permitsClearText);
+        }
+
+        StoreOptions permittingClearText() {
+            return new StoreOptions(timeout, verifyInterval, drift, blankWithoutQuorum, standbyFor, layout, true);
         }
     }
 
@@ -552,7 +558,7 @@ public record Configuration(
      *     variables](../how-to/stores/consul.md#consuls-environment-variables).
      * @param tokenFile File with the ACL token. By default, the token comes from `CONSUL_HTTP_TOKEN_FILE` or
      *     `CONSUL_HTTP_TOKEN`.
-     * @param tls certificates for an {@code https} URL; null for Java's default truststore
+     * @param tls TLS to the store. Set the keys below, or write `none` to permit a login without TLS beyond loopback.
      * @param datacenters Consul datacenters that the node writes to through this agent. `local` is the agent's own
      *     datacenter. The environment variable accepts only `local` or `all`.
      * @param services Whether the node also registers each master as a [Consul service](../how-to/stores/consul.md).
@@ -564,7 +570,7 @@ public record Configuration(
             @Key(type = Key.NAME) String name,
             @Key(type = Key.URL) String url,
             @Key @Nullable Path tokenFile,
-            @Key @Nullable ConsulTls tls,
+            @Key(none = true) @Nullable ConsulTls tls,
             @Key(type = "local, all, or a list of names", fallback = "local") List<String> datacenters,
             @Key(fallback = "true") boolean services,
             @Key(type = "name with {alias}", fallback = ServiceTemplate.DEFAULT_NAME) String serviceName,
@@ -636,13 +642,14 @@ public record Configuration(
     /**
      * @param authFile File that contains the login as one line, `user:password`.
      * @param authScheme How the login is sent: with ZooKeeper's `digest` scheme, or with `sasl` (DIGEST-MD5).
+     * @param tls TLS to the store. Set the keys below, or write `none` to permit a login without TLS beyond loopback.
      * @param acl What other clients may do with the znodes that this node creates. `open` lets them do everything, and
      *     `creator` lets them only read. The default is `creator` if you set `auth-file`, and otherwise `open`.
      */
     public record ZooKeeperAccess(
             @Key @Nullable Path authFile,
             @Key(fallback = "digest") AuthScheme authScheme,
-            @Key @Nullable ClientTlsFiles tls,
+            @Key(none = true) @Nullable ClientTlsFiles tls,
             @Key @Nullable Acl acl) {
 
         /**
@@ -715,7 +722,7 @@ public record Configuration(
      * @param prefix Path that the node puts before every key. It must end with a slash.
      * @param user User with which the node logs in to etcd. You must also set `password-file`.
      * @param passwordFile File with the password of the user.
-     * @param tls certificates for {@code https}; null for Java's default truststore
+     * @param tls TLS to the store. Set the keys below, or write `none` to permit a login without TLS beyond loopback.
      */
     public record EtcdStore(
             @Key(type = Key.NAME) String name,
@@ -723,7 +730,7 @@ public record Configuration(
             @Key(type = "path", fallback = "/") String prefix,
             @Key @Nullable String user,
             @Key @Nullable Path passwordFile,
-            @Key @Nullable ClientTlsFiles tls,
+            @Key(none = true) @Nullable ClientTlsFiles tls,
             @Key(inline = true) StoreOptions options)
             implements Store {
         /**
@@ -807,6 +814,11 @@ public record Configuration(
         @Override
         public List<String> hosts() {
             return login().server().map(UrlHosts::of).orElse(List.of());
+        }
+
+        /** Only a kubeconfig can name a server without TLS. */
+        public boolean sendsLoginOverHttp() {
+            return login().isSentOverHttp();
         }
 
         Path accountDirectory() {

@@ -25,6 +25,7 @@ import io.heliograph.core.config.Configuration.Raft;
 import io.heliograph.core.config.Configuration.RaftTls;
 import io.heliograph.core.config.Configuration.ReplicationLogin;
 import io.heliograph.core.config.Configuration.Store;
+import io.heliograph.core.config.Configuration.StoreOptions;
 import io.heliograph.core.config.Configuration.UserLogin;
 import io.heliograph.core.config.Configuration.ZooKeeperAccess;
 import io.heliograph.core.config.Configuration.ZooKeeperStore;
@@ -131,6 +132,7 @@ public final class ConfigurationLoader {
                 .check(Hooks.class, this::check)
                 .check(Notifications.class, this::check)
                 .check(Layout.class, this::check)
+                .check(StoreOptions.class, this::check)
                 .check(ClientTlsFiles.class, this::check)
                 .prepare(ConsulStore.class, at -> consulEnvironment = ConsulEnvironment.apply(source, at))
                 .check(ConsulTls.class, this::check)
@@ -367,6 +369,17 @@ public final class ConfigurationLoader {
         }
     }
 
+    /** Only the types that have a block {@code tls} accept {@code none} for it. */
+    private StoreOptions check(StoreOptions options, Section at) {
+        if (!at.isValue("tls") || !Set.of("consul", "etcd", "zookeeper").contains(at.required("type"))) {
+            return options;
+        }
+        at.text("tls")
+                .filter(text -> !text.equals("none"))
+                .ifPresent(text -> at.problem("tls", "should be 'none' or a block with ca, not '" + text + "'"));
+        return options.permittingClearText();
+    }
+
     private @Nullable ClientTlsFiles check(ClientTlsFiles tls, Section at) {
         if (!checkPair(at, tls.certificate(), tls.key())) {
             return null;
@@ -406,6 +419,7 @@ public final class ConfigurationLoader {
         }
         Duration timeout = read.options().timeout();
         check(at, "url", () -> new ConsulSettings(read.name(), ANY_OWNER, read.url(), null, timeout));
+        checkTlsNone(at, read, List.of(read.url()));
         List<String> names = read.datacenters();
         boolean isWord = names.equals(ConsulStore.LOCAL) || names.equals(ConsulStore.ALL);
         if (!isWord
@@ -434,6 +448,12 @@ public final class ConfigurationLoader {
         ServiceTemplate services = new ServiceTemplate(read.serviceName(), read.serviceTags());
         return add(
                 read.with(consulEnvironment, read.services() ? keys.withServices(masterPrefix, services) : keys), at);
+    }
+
+    private static void checkTlsNone(Section at, Store store, List<String> urls) {
+        if (store.options().permitsClearText() && urls.stream().anyMatch(url -> url.startsWith("https:"))) {
+            at.problem("tls", "'none' contradicts https://; remove one of them");
+        }
     }
 
     private ZooKeeperAccess check(ZooKeeperAccess access, Section at) {
@@ -499,9 +519,11 @@ public final class ConfigurationLoader {
 
         if (check(at, "endpoints", () -> EtcdSettings.checkEndpoints(store.endpoints()))
                 && at.isWritten("tls")
+                && !store.options().permitsClearText()
                 && store.endpoints().get(0).startsWith("http:")) {
             at.problem("tls", "has no effect on http:// endpoints; use https://");
         }
+        checkTlsNone(at, store, store.endpoints());
         check(at, "prefix", () -> EtcdSettings.checkPrefix(store.prefix()));
         if (at.has("user") != at.has("password-file")) {
             at.problem(at.has("user") ? "password-file" : "user", "is missing: user and password-file belong together");

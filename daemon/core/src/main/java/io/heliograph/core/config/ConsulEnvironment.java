@@ -115,7 +115,7 @@ public record ConsulEnvironment(@Nullable String token, @Nullable String basicAu
             String basicAuth = use(AUTH)
                     .map(login -> login.contains(":") ? login : login + ":")
                     .orElse(null);
-            boolean isVerified = !url.isHttps() || inheritTls(store.section("tls"));
+            boolean isVerified = !url.isHttps() || store.isValue("tls") || inheritTls(store.section("tls"));
             List<String> ignored =
                     set.stream().filter(name -> !used.contains(name)).toList();
             String note = "uses " + (used.isEmpty() ? "nothing" : String.join(", ", used)) + " from the environment";

@@ -116,6 +116,11 @@ record RedactingAdapter(StoreAdapter adapter, Redactor redactor) implements Stor
     }
 
     @Override
+    public boolean isLoginUnencrypted() {
+        return adapter.isLoginUnencrypted();
+    }
+
+    @Override
     public String serviceProblem() {
         return redactor.withoutKnown(adapter.serviceProblem());
     }

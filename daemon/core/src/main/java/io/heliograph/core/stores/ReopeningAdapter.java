@@ -251,6 +251,11 @@ final class ReopeningAdapter implements StoreAdapter {
     }
 
     @Override
+    public boolean isLoginUnencrypted() {
+        return current.adapter.isLoginUnencrypted();
+    }
+
+    @Override
     public String serviceProblem() {
         return current.adapter.serviceProblem();
     }

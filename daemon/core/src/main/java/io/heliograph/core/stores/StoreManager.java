@@ -1,5 +1,6 @@
 package io.heliograph.core.stores;
 
+import io.heliograph.core.condition.UnencryptedSecret;
 import io.heliograph.core.config.Configuration;
 import io.heliograph.core.config.Configuration.ClientTlsFiles;
 import io.heliograph.core.config.Configuration.ConsulStore;
@@ -36,6 +37,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -142,6 +144,11 @@ public final class StoreManager implements AutoCloseable {
         return changes;
     }
 
+    /** The credentials that cross a network in clear without permission. Does not block. */
+    public List<UnencryptedSecret> unencrypted() {
+        return started.stream().flatMap(each -> each.unencrypted().stream()).toList();
+    }
+
     /** The hosts of all stores. Does not block. */
     public List<String> hosts() {
         return started.stream().flatMap(each -> each.hosts.stream()).toList();
@@ -174,6 +181,7 @@ public final class StoreManager implements AutoCloseable {
         private @Nullable DatacenterDiscovery discovery;
         private boolean stopped;
         private volatile List<String> hosts = List.of();
+        private volatile @Nullable UnencryptedSecret unencrypted;
 
         OpenStore(Store store) {
             this.store = store;
@@ -238,6 +246,13 @@ public final class StoreManager implements AutoCloseable {
         /** Only when the store's files change, because reading a kubeconfig can run a program. */
         private void inspect() {
             hosts = store.hosts();
+            unencrypted = StoreSecrets.unencrypted(store).orElse(null);
+        }
+
+        Optional<UnencryptedSecret> unencrypted() {
+            return ready.values().stream().anyMatch(StoreAdapter::isLoginUnencrypted)
+                    ? Optional.of(StoreSecrets.ofDatabase(store))
+                    : Optional.ofNullable(unencrypted);
         }
 
         private Redactor redactor() {

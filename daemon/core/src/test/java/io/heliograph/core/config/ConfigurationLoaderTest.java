@@ -128,7 +128,7 @@ class ConfigurationLoaderTest {
                                         DriftPolicy.ALERT,
                                         Duration.ZERO,
                                         null,
-                                        KeyLayout.CLASSIC)));
+                                        KeyLayout.CLASSIC, false)));
         assertThat(read.stores()).extracting(store -> store.type()).containsExactly("consul", "zookeeper", "jdbc");
     }
 

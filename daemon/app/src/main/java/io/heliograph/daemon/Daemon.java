@@ -284,9 +284,8 @@ public final class Daemon implements AutoCloseable {
 
     /** What this node must reach to deliver a new master. */
     private static List<String> hosts(StoreManager stores, ReplicatedLog log) {
-        return Stream.concat(
-                        stores.hosts().stream(),
-                        log.members().stream().map(member -> HostPort.parse(member.raft()).host()))
+        return Stream.concat(stores.hosts().stream(), log.members().stream().map(member -> HostPort.parse(member.raft())
+                        .host()))
                 .toList();
     }
 
@@ -449,7 +448,8 @@ public final class Daemon implements AutoCloseable {
             Notifier notifier,
             WriteService writes,
             LiveController controller,
-            NodeResolver resolver, StoreManager stores) {
+            NodeResolver resolver,
+            StoreManager stores) {
 
         return Stream.of(
                         delivery.replicaListWarnings().stream(),
@@ -458,9 +458,9 @@ public final class Daemon implements AutoCloseable {
                         controller.overload().stream(),
                         notifier.warnings().stream(),
                         writes.addressWarning().stream(),
- resolver.warning().stream(),
- UnencryptedSecret.condition(stores.unencrypted()).stream(),
- LogOutput.ofProcess().warning().stream())
+                        resolver.warning().stream(),
+                        UnencryptedSecret.condition(stores.unencrypted()).stream(),
+                        LogOutput.ofProcess().warning().stream())
                 .flatMap(each -> each)
                 .toList();
     }

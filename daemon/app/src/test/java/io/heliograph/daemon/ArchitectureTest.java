@@ -114,11 +114,11 @@ class ArchitectureTest {
             core.delivery: kv net command command.remedy fsm raft core.condition core.group core.layout
             core.group: format raft
             core.layout: kv net command
-            core.log: core.config core.text
+            core.log: command.remedy core.condition core.config core.text
             core.masters: kv net command command.failover command.remedy fsm raft core.condition core.group
             core.process: core.text
-            core.stores: kv kv.consul kv.etcd kv.jdbc kv.kubernetes kv.zookeeper core.config core.delivery core.layout
-                core.text
+            core.stores: kv kv.consul kv.etcd kv.jdbc kv.kubernetes kv.zookeeper net core.condition core.config
+                core.delivery core.layout core.text
             core.text:
             failover.control: kv net command command.failover fsm core.condition failover.control.decide
                 failover.control.diagnose failover.control.execute failover.control.probe failover.control.step
@@ -165,7 +165,7 @@ class ArchitectureTest {
                 failover.detect failover.explain failover.model failover.preflight failover.roles failover.runtime
                 failover.topology daemon.json
             daemon.cli: kv net command command.failover command.remedy raft raft.net core.auth core.config core.delivery
-                core.text failover.db failover.db.client failover.explain daemon daemon.admin daemon.cli.client
+                core.log core.text failover.db failover.db.client failover.explain daemon daemon.admin daemon.cli.client
                 daemon.cli.terminal daemon.http.server daemon.init daemon.json daemon.node daemon.orchestrator
             daemon.cli.client: net raft.net core.config core.text daemon.cli.terminal
             daemon.cli.terminal: core.text
@@ -191,10 +191,10 @@ class ArchitectureTest {
                 core.masters failover.explain daemon.health daemon.http.server daemon.json
             daemon.init: kv net core.auth core.config
             daemon.json:
-            daemon.metrics: kv net command.failover fsm raft core.condition core.config core.delivery core.text
+            daemon.metrics: kv net command.failover fsm raft core.condition core.config core.delivery core.log core.text
                 failover.model daemon.health
             daemon.node: kv net command command.remedy fsm raft raft.atomix raft.net core.condition core.config
-                core.delivery core.stores daemon.metrics
+                core.delivery core.log core.stores daemon.metrics
             daemon.notify: kv net command command.failover command.remedy fsm raft core.condition core.config core.group
                 core.masters core.process core.text failover.explain daemon.health
             daemon.orchestrator: kv core.auth core.config core.text

@@ -157,7 +157,10 @@ public final class ServerBinaries {
     }
 
     static Optional<Path> haproxy() {
-        return CURRENT ? Optional.of(find("haproxy-newest", "HAPROXY_NEWEST", "haproxy-newest").orElseThrow(() -> missing("haproxy-newest"))) : find("haproxy", "HAPROXY", "haproxy");
+        return CURRENT
+                ? Optional.of(find("haproxy-newest", "HAPROXY_NEWEST", "haproxy-newest")
+                        .orElseThrow(() -> missing("haproxy-newest")))
+                : find("haproxy", "HAPROXY", "haproxy");
     }
 
     static Optional<Path> pgbouncer() {

@@ -107,7 +107,8 @@ final class ConnectionPools implements AutoCloseable {
         String url = settings.dialect().driverUrl(settings.url());
         DataSource driver = new DriverDataSource(url, null, properties, settings.user(), settings.password());
         Callable<Connection> connect = settings.prefersTls()
-                ? new PreferredTls(settings, properties, driver, isEncrypted -> isLoginUnencrypted = !isEncrypted)::connect
+                ? new PreferredTls(settings, properties, driver, isEncrypted -> isLoginUnencrypted = !isEncrypted)
+                        ::connect
                 : driver::getConnection;
         config.setDataSource(proxy(DataSource.class, driver, "getConnection", () -> withoutIsolation(connect.call())));
         config.setMinimumIdle(0);

@@ -256,7 +256,9 @@ final class KubernetesApi implements AutoCloseable {
 
     /** The current {@code resourceVersion} of the list. */
     String version(Class<? extends HasMetadata> type) throws Failure {
-        return page(type, selector(type) + "&limit=1", new ReadBudget()).metadata().getResourceVersion();
+        return page(type, selector(type) + "&limit=1", new ReadBudget())
+                .metadata()
+                .getResourceVersion();
     }
 
     private <T extends HasMetadata> Page<T> page(Class<T> type, String query, ReadBudget budget) throws Failure {

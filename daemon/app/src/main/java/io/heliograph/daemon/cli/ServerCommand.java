@@ -48,7 +48,7 @@ final class ServerCommand implements Callable<Integer> {
                 .addShutdownHook(new Thread(
                         () -> {
                             daemon.close();
- output.flush();
+                            output.flush();
                             stopped.countDown();
                         },
                         "shutdown"));

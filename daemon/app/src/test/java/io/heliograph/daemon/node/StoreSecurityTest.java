@@ -80,8 +80,10 @@ class StoreSecurityTest {
                 .contains("far.example", "tls: none")
                 .doesNotContain("s3cret");
         assertThat(SecurityWarnings.of(load(remote + ", tls: none"))).isEmpty();
-        assertThat(SecurityWarnings.of(load(store.replace("HOST", "localhost")))).isEmpty();
-        assertThat(SecurityWarnings.of(load(remote.replaceAll(", (user|token-file|auth-file).*", "")))).isEmpty();
+        assertThat(SecurityWarnings.of(load(store.replace("HOST", "localhost"))))
+                .isEmpty();
+        assertThat(SecurityWarnings.of(load(remote.replaceAll(", (user|token-file|auth-file).*", ""))))
+                .isEmpty();
     }
 
     @ParameterizedTest
@@ -94,10 +96,9 @@ class StoreSecurityTest {
             })
     void when_tls_has_a_value_that_cannot_apply_then_it_is_refused(String store) {
         assertThatThrownBy(() -> load(store))
-                .isInstanceOfSatisfying(ConfigurationException.class, e -> assertThat(e.problems())
-                        .singleElement()
-                        .asString()
-                        .contains("tls"));
+                .isInstanceOfSatisfying(
+                        ConfigurationException.class,
+                        e -> assertThat(e.problems()).singleElement().asString().contains("tls"));
     }
 
     @Test

@@ -470,11 +470,12 @@ public record Configuration(
             @Key(range = "1s to 86400s") Duration blankWithoutQuorum,
             @Key(type = "NODE/STORE") @Nullable String standbyFor,
             @Key(block = Layout.class) KeyLayout layout,
- boolean permitsClearText) {
+            boolean permitsClearText) {
 
         /** A copy with this layout. */
         public StoreOptions withLayout(KeyLayout other) {
-            return new StoreOptions(timeout, verifyInterval, drift, blankWithoutQuorum, standbyFor, other, permitsClearText);
+            return new StoreOptions(
+                    timeout, verifyInterval, drift, blankWithoutQuorum, standbyFor, other, permitsClearText);
         }
 
         StoreOptions permittingClearText() {

@@ -37,14 +37,25 @@ public record ConsulEnvironment(@Nullable String token, @Nullable String basicAu
     private static final String KEY = "CONSUL_CLIENT_KEY";
     private static final String SERVER_NAME = "CONSUL_TLS_SERVER_NAME";
 
-
     /** Never used, but named in the note. Following them would move the keys away from their readers. */
     private static final String NAMESPACE = "CONSUL_NAMESPACE";
 
     private static final String PARTITION = "CONSUL_PARTITION";
 
     private static final List<String> VARIABLES = List.of(
-            ADDRESS, SSL, VERIFY, TOKEN, TOKEN_FILE, AUTH, CA_FILE, CA_DIRECTORY, CERTIFICATE, KEY, SERVER_NAME, NAMESPACE, PARTITION);
+            ADDRESS,
+            SSL,
+            VERIFY,
+            TOKEN,
+            TOKEN_FILE,
+            AUTH,
+            CA_FILE,
+            CA_DIRECTORY,
+            CERTIFICATE,
+            KEY,
+            SERVER_NAME,
+            NAMESPACE,
+            PARTITION);
 
     /** Sets the defaults in the block of a store, before its keys are read. Records invalid values as problems. */
     static ConsulEnvironment apply(ConfigurationSource source, Section store) {

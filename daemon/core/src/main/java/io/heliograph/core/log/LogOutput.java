@@ -7,7 +7,6 @@ import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.OutputStreamAppender;
 import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import ch.qos.logback.core.encoder.Encoder;
-import com.google.common.util.concurrent.Uninterruptibles;
 import io.heliograph.command.remedy.Remedy;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.core.condition.Condition;
@@ -22,9 +21,10 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -157,9 +157,9 @@ public final class LogOutput extends UnsynchronizedAppenderBase<ILoggingEvent> {
 
     /** Waits until the queued lines are written, but at most two seconds. */
     public void flush() {
-        CountDownLatch written = new CountDownLatch(1);
-        writer.execute(written::countDown);
-        Uninterruptibles.awaitUninterruptibly(written, MAX_FLUSH);
+        CompletableFuture.supplyAsync(() -> true, writer)
+                .completeOnTimeout(false, MAX_FLUSH.toMillis(), TimeUnit.MILLISECONDS)
+                .join();
     }
 
     /** Since the start of the process. */

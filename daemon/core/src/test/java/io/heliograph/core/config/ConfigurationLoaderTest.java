@@ -128,7 +128,8 @@ class ConfigurationLoaderTest {
                                         DriftPolicy.ALERT,
                                         Duration.ZERO,
                                         null,
-                                        KeyLayout.CLASSIC, false)));
+                                        KeyLayout.CLASSIC,
+                                        false)));
         assertThat(read.stores()).extracting(store -> store.type()).containsExactly("consul", "zookeeper", "jdbc");
     }
 

@@ -48,7 +48,8 @@ class DnsOutageIT {
                 EtcdServer etcd = EtcdServer.startWithTls(etcdPort, ca.issue("etcd", "etcd.test,127.0.0.1"));
                 KubernetesApiServer kubernetes = KubernetesApiServer.start();
                 TcpRelay toEtcd = TcpRelay.start(0, etcdPort);
-                TcpRelay toKubernetes = TcpRelay.start(0, URI.create(kubernetes.url()).getPort())) {
+                TcpRelay toKubernetes =
+                        TcpRelay.start(0, URI.create(kubernetes.url()).getPort())) {
             Path client = ca.issue("client", "127.0.0.1");
             Map<String, Object> services = Map.of(
                     "name", "kubernetes",

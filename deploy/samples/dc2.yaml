@@ -18,7 +18,7 @@ http:
 
 # The logins for MySQL and MariaDB servers. "heliograph generate sql ALIAS" creates these users.
 topology:
-  mysql: { user: heliograph_monitor, password-file: monitor.password }
+  mysql: { user: heliograph_monitor, password-file: monitor.password, tls: required }
   admin: { user: heliograph_admin, password-file: admin.password }
   replication: { user: heliograph_repl, password-file: replication.password }
 

@@ -68,7 +68,7 @@ install_node() {
   cp "$root/deploy/systemd/heliograph.service" "$work/node1/usr/lib/systemd/system"
   on node1 sh -ec 'chmod -R a+rX /usr/lib/heliograph; ln -s /usr/lib/heliograph/bin/* /usr/bin'
   on node1 sh -c "$(cat "$root/deploy/packaging/debian/postinst")" postinst configure
-  as_operator 'heliograph init --group test --configure-cli dc1=node1
+  as_operator 'heliograph init --group test --configure-cli --database-tls optional dc1=node1
     tar -C test/dc1 -c . | sudo -u heliograph tar -C /etc/heliograph -x
     sudo -u heliograph heliograph bootstrap' >/dev/null
 }

@@ -12,5 +12,5 @@ http: { listen: "0.0.0.0:3000", auth: none }
 stores:
   - { name: consul, type: consul, url: "http://consul:8500" }
 topology:
-  mysql: { user: heliograph, password-file: database.password }
+  mysql: { user: heliograph, password-file: database.password, tls: none }
   replication: { user: replication, password-file: database.password }

@@ -32,6 +32,8 @@ public final class ServerText {
             1142 1143 1227 42501=Access denied: a privilege is missing
             1524=Access denied: unknown user, or its authentication plugin is not loaded
             3118 4151=Access denied: the account is locked
+            3955=Access denied: the account is blocked after too many failed logins
+            3032=The server is in offline_mode
             28000=Access denied: unknown role, or no entry in pg_hba.conf
             28P01=Access denied: password authentication failed
             1820 1862=The password has expired

@@ -232,7 +232,7 @@ public final class Daemon implements AutoCloseable {
                 delivery,
                 recorder,
                 delivery::isOpen,
-                () -> warnings(delivery, newer, check, notifier, writes, controller, resolver, stores));
+                () -> warnings(delivery, newer, check, notifier, writes, controller, resolver, stores, logins.get()));
         registerMetrics(node, controller, metrics);
         metrics.watchRejectedLogins(authenticator::rejectedLogins);
         FileReload reload = new FileReload(loader, configuration, stores, snapshots::delay, logging::apply, next -> {
@@ -449,17 +449,22 @@ public final class Daemon implements AutoCloseable {
             WriteService writes,
             LiveController controller,
             NodeResolver resolver,
-            StoreManager stores) {
+            StoreManager stores,
+            DatabaseLogins logins) {
 
+        Map<Monitoring.Kind, DatabaseProbe> probes = controller.settings().probes();
+        List<UnencryptedSecret> secrets = Stream.concat(logins.unencrypted(probes), stores.unencrypted().stream())
+                .toList();
         return Stream.of(
                         delivery.replicaListWarnings().stream(),
                         newer.warnings().stream(),
                         check.warnings().stream(),
                         controller.overload().stream(),
+                        logins.blocked(probes).stream(),
+                        UnencryptedSecret.condition(secrets).stream(),
                         notifier.warnings().stream(),
                         writes.addressWarning().stream(),
                         resolver.warning().stream(),
-                        UnencryptedSecret.condition(stores.unencrypted()).stream(),
                         LogOutput.ofProcess().warning().stream())
                 .flatMap(each -> each)
                 .toList();

@@ -1,23 +1,26 @@
 package io.heliograph.daemon;
 
 import io.heliograph.command.failover.Monitoring;
+import io.heliograph.core.condition.ActiveCondition;
+import io.heliograph.core.condition.UnencryptedSecret;
 import io.heliograph.core.config.Configuration;
 import io.heliograph.core.config.Configuration.ClusterLogins;
 import io.heliograph.core.config.Configuration.DatabaseLoginFiles;
 import io.heliograph.core.config.Configuration.UserLogin;
 import io.heliograph.failover.db.client.DatabaseLogin;
+import io.heliograph.failover.db.client.DatabaseProbe;
+import io.heliograph.failover.db.client.DatabaseTls;
 import io.heliograph.failover.db.client.ReplicationLogin;
 import io.heliograph.failover.runtime.LiveController;
 import io.heliograph.failover.runtime.NamedServers;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.net.ChangedFiles;
-import io.heliograph.raft.net.TlsContext;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -25,7 +28,6 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +44,7 @@ final class DatabaseLogins {
     private static final class Tls {
         private final DatabaseLoginFiles files;
         private final ChangedFiles changes;
-        private @Nullable SSLContext context;
+        private @Nullable DatabaseTls context;
 
         Tls(DatabaseLoginFiles files) throws IOException {
             this.files = files;
@@ -50,15 +52,11 @@ final class DatabaseLogins {
             this.context = read();
         }
 
-        private @Nullable SSLContext read() throws IOException {
-            Path ca = files.ca();
-            return ca == null
-                    ? null
-                    : TlsContext.client(ca, Optional.ofNullable(files.own()), Instant.now())
-                            .context();
+        private @Nullable DatabaseTls read() throws IOException {
+            return new DatabaseTlsSettings(files.tls(), files.ca(), files.own()).read();
         }
 
-        synchronized @Nullable SSLContext context() {
+        synchronized @Nullable DatabaseTls context() {
             if (changes.haveChanged()) {
                 try {
                     context = read();
@@ -115,6 +113,30 @@ final class DatabaseLogins {
         return own == null ? null : ofCluster.apply(own);
     }
 
+    /** See {@link DatabaseLoginProblems#unencrypted}. */
+    Stream<UnencryptedSecret> unencrypted(Map<Monitoring.Kind, DatabaseProbe> probes) {
+        return probes.entrySet().stream().flatMap(each -> Stream.ofNullable(
+                        settings.logins().get(each.getKey()))
+                .flatMap(files -> DatabaseLoginProblems.unencrypted(
+                        each.getKey(),
+                        files,
+                        named(each.getKey(), each.getValue().lastLogins().unencrypted()))
+                        .stream()));
+    }
+
+    /** See {@link DatabaseLoginProblems#blocked}. */
+    Optional<ActiveCondition> blocked(Map<Monitoring.Kind, DatabaseProbe> probes) {
+        DatabaseProbe probe = Objects.requireNonNull(probes.get(Monitoring.Kind.MYSQL));
+        return DatabaseLoginProblems.blocked(
+                named(Monitoring.Kind.MYSQL, probe.lastLogins().blocking()));
+    }
+
+    private List<HostPort> named(Monitoring.Kind kind, List<HostPort> servers) {
+        return servers.stream()
+                .filter(server -> named.clusterOf(kind, server).isPresent())
+                .toList();
+    }
+
     /** The types of database that have a login. */
     Set<Monitoring.Kind> kinds() {
         return Set.copyOf(tls.keySet());
@@ -150,6 +172,8 @@ final class DatabaseLogins {
                 admin.user(),
                 "HELIOGRAPH_ADMIN_PASSWORD_FILE",
                 admin.passwordFile().toString(),
+                "HELIOGRAPH_ADMIN_TLS",
+                Objects.toString(files.tls(), ""),
                 "HELIOGRAPH_ADMIN_CA",
                 Objects.toString(files.ca(), ""),
                 "HELIOGRAPH_ADMIN_CERTIFICATE",

@@ -164,7 +164,7 @@ class ArchitectureTest {
             daemon.admin: kv net command command.failover fsm raft core.auth core.config core.group core.masters
                 failover.detect failover.explain failover.model failover.preflight failover.roles failover.runtime
                 failover.topology daemon.json
-            daemon.cli: kv net command command.failover command.remedy raft raft.net core.auth core.config core.delivery
+            daemon.cli: kv net command command.failover command.remedy raft core.auth core.config core.delivery
                 core.log core.text failover.db failover.db.client failover.explain daemon daemon.admin daemon.cli.client
                 daemon.cli.terminal daemon.http.server daemon.init daemon.json daemon.node daemon.orchestrator
             daemon.cli.client: net raft.net core.config core.text daemon.cli.terminal

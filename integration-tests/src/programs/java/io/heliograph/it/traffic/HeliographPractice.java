@@ -129,6 +129,11 @@ final class HeliographPractice implements Practice {
         for (DataCentre centre : centres) {
             Path own = files.resolve(centre.toString());
             Path file = own.resolve("heliograph.yaml");
+            // MariaDB 10.11 offers no TLS here. The init of an upgrade's former build has no option for this.
+            Files.writeString(
+                    file,
+                    Files.readString(file)
+                            .replace("monitor.password, tls: required", "monitor.password, tls: optional"));
             if (rebuildHooks == null) {
                 Files.writeString(own.resolve("observe"), "observe\n");
                 // the servers of this run have one account for all three logins

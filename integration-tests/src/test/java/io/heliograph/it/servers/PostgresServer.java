@@ -86,6 +86,16 @@ public final class PostgresServer extends RealServer {
         return replica;
     }
 
+    /** Starts a client of the server's installation, such as {@code pg_receivewal}. The caller must end it. */
+    public Process startClient(String program, String... options) throws IOException {
+        Path backup = ServerBinaries.pgBasebackup().orElseThrow(() -> ServerBinaries.missing("postgresql"));
+        List<String> command = new ArrayList<>();
+        command.add(backup.resolveSibling(program).toString());
+        command.add("--dbname=" + connectionString() + " dbname=postgres");
+        command.addAll(List.of(options));
+        return new ProcessBuilder(command).inheritIO().start();
+    }
+
     /** For replicas; includes the password. */
     public String connectionString() {
         return "host=127.0.0.1 port=" + port + " user=" + Databases.USER + " password=" + Databases.PASSWORD;

@@ -2,9 +2,13 @@ package io.heliograph.it.stores;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
+import io.heliograph.core.config.Configuration.DatabaseEncryption;
+import io.heliograph.daemon.DatabaseTlsSettings;
 import io.heliograph.failover.db.client.DatabaseLogin;
 import io.heliograph.failover.db.client.DatabaseProbe;
+import io.heliograph.failover.db.client.DatabaseTls;
 import io.heliograph.failover.db.client.ServerError;
 import io.heliograph.it.servers.Certificates;
 import io.heliograph.it.servers.MariaDbServer;
@@ -18,11 +22,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -65,9 +71,37 @@ class DatabaseTlsIT {
         return new DatabaseLogin(
                 user,
                 password,
-                TlsContext.client(certificates.resolve("ca.pem"), own, Instant.now())
-                        .context(),
+                new DatabaseTls(
+                        TlsContext.client(certificates.resolve("ca.pem"), own, Instant.now())
+                                .context(),
+                        DatabaseTls.Mode.VERIFIED),
                 false);
+    }
+
+    /** @param tls null as in a file that lacks the key */
+    private static DatabaseLogin withoutCa(
+            String user, String password, @Nullable DatabaseEncryption tls, boolean trustsKeys) throws IOException {
+        return new DatabaseLogin(user, password, new DatabaseTlsSettings(tls, null, null).read(), trustsKeys);
+    }
+
+    /** Empty after a successful probe. Closes the probe. */
+    private static String errorOf(DatabaseProbe probe, String address) {
+        try (probe) {
+            return probe.probeOnce(HostPort.parse(address))
+                    .handle((status, failure) -> failure == null
+                            ? ""
+                            : DatabaseProbe.outcomeOf(failure).message())
+                    .join();
+        }
+    }
+
+    private static void run(String url, String user, String password, String... statements) throws SQLException {
+        try (Connection connection = DriverManager.getConnection(url, user, password);
+                Statement statement = connection.createStatement()) {
+            for (String each : statements) {
+                statement.execute(each);
+            }
+        }
     }
 
     private static DatabaseProbe mysql(DatabaseLogin login) {
@@ -177,6 +211,105 @@ class DatabaseTlsIT {
                 assertThatThrownBy(() -> wrong.probe(address, TIMEOUT).join()).hasMessageContaining("Access denied");
                 assertThat(right.probe(address, TIMEOUT).join().isWritable()).isTrue();
             }
+        }
+    }
+
+    @Test
+    void when_mysql_has_its_own_certificate_then_it_is_used_but_gets_the_password_only_if_it_is_trusted()
+            throws Exception {
+        try (MySqlServer server = MySqlServer.start()) {
+            run(
+                    server.jdbcUrl(),
+                    server.user(),
+                    server.password(),
+                    "create user helio@'%' identified by '" + PASSWORD + "' require ssl",
+                    "grant replication client on *.* to helio@'%'");
+            String address = server.address();
+
+            assertThat(errorOf(mysql(withoutCa("helio", PASSWORD, null, false)), address))
+                    .contains("trust-server-keys");
+            assertThat(errorOf(mysql(withoutCa("helio", PASSWORD, null, true)), address))
+                    .isEmpty();
+            assertThat(errorOf(mysql(withoutCa("helio", PASSWORD, DatabaseEncryption.REQUIRED, true)), address))
+                    .isEmpty();
+            assertThat(errorOf(mysql(withoutCa("helio", PASSWORD, DatabaseEncryption.NONE, true)), address))
+                    .contains("Access denied");
+        }
+    }
+
+    @Test
+    void when_the_tls_of_mariadb_is_obsolete_then_only_an_optional_one_is_left_out() throws Exception {
+        try (MariaDbServer server = MariaDbServer.start(
+                "--ssl-cert=" + files.resolve("node.pem"),
+                "--ssl-key=" + files.resolve("node.key"),
+                "--tls-version=TLSv1.1")) {
+            assertThat(errorOf(mysql(withoutCa(server.user(), server.password(), null, false)), server.address()))
+                    .isEmpty();
+            assertThat(errorOf(
+                            mysql(withoutCa(server.user(), server.password(), DatabaseEncryption.REQUIRED, false)),
+                            server.address()))
+                    .startsWith("TLS");
+        }
+    }
+
+    @Test
+    void when_an_account_begins_with_ed25519_then_its_second_method_is_used() throws Exception {
+        try (MariaDbServer server = MariaDbServer.start("--plugin-load-add=auth_ed25519")) {
+            String via = " identified via ed25519 using password('" + PASSWORD + "')";
+            run(
+                    server.jdbcUrl(),
+                    server.user(),
+                    server.password(),
+                    "create user one@'%'" + via,
+                    "create user two@'%'" + via + " or mysql_native_password using password('" + PASSWORD + "')",
+                    "grant slave monitor on *.* to two@'%'");
+
+            assertThat(errorOf(mysql(withoutCa("two", PASSWORD, null, false)), server.address()))
+                    .isEmpty();
+            assertThat(errorOf(mysql(withoutCa("two", "wrong", null, false)), server.address()))
+                    .contains("Access denied");
+            assertThat(errorOf(mysql(withoutCa("one", PASSWORD, null, false)), server.address()))
+                    .contains("ed25519", "mysql_native_password")
+                    .doesNotContain("caching_sha2_password");
+        }
+    }
+
+    @Test
+    void when_a_password_of_postgresql_is_not_ascii_then_it_is_prepared_as_by_the_server() throws Exception {
+        try (PostgresServer server = PostgresServer.start()) {
+            run(
+                    server.jdbcUrl(),
+                    server.user(),
+                    server.password(),
+                    "create role helio login in role pg_read_all_stats");
+            // a no-break space, a ligature, a soft hyphen, an umlaut, and an emoji that prevents any change
+            for (String password : List.of("a\u00A0\uFB01", "a\u00ADb", "a\u0308", "\uFB01\uD83D\uDE00")) {
+                run(server.jdbcUrl(), server.user(), server.password(), "alter role helio password '" + password + "'");
+                assertThat(errorOf(postgresql(withoutCa("helio", password, null, false)), server.address()))
+                        .as(password)
+                        .isEmpty();
+            }
+        }
+    }
+
+    @Test
+    void when_postgresql_admits_a_user_only_without_tls_then_only_an_optional_one_is_left_out() throws Exception {
+        try (PostgresServer server = PostgresServer.start(files)) {
+            DatabaseLogin required = withoutCa(server.user(), server.password(), DatabaseEncryption.REQUIRED, false);
+            assertThat(errorOf(postgresql(required), server.address())).isEmpty();
+
+            run(
+                    server.jdbcUrl(),
+                    server.user(),
+                    server.password(),
+                    "do $$ begin execute format('copy (select ''hostnossl all all all scram-sha-256'') to %L',"
+                            + " current_setting('hba_file')); end $$",
+                    "select pg_reload_conf()");
+
+            await().atMost(TIMEOUT).untilAsserted(() -> assertThat(errorOf(postgresql(required), server.address()))
+                    .contains("pg_hba.conf"));
+            assertThat(errorOf(postgresql(withoutCa(server.user(), server.password(), null, false)), server.address()))
+                    .isEmpty();
         }
     }
 

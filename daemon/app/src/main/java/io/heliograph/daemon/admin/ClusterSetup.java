@@ -330,7 +330,7 @@ public record ClusterSetup(
     }
 
     /**
-     * Warns if this node has no login, if it cannot log in to any server, or if its account accepts the password from
+     * Warns if this node has no login, if it cannot log in to a server, or if its account accepts the password from
      * any host.
      */
     private List<String> loginWarnings(String alias, ClusterSettings settings, Collection<ProbeResult> probes) {
@@ -339,17 +339,27 @@ public record ClusterSetup(
                     + settings.kind().name().toLowerCase(Locale.ROOT)
                     + " in its configuration (docs/how-to/monitoring.md)");
         }
-        if (probes.stream().noneMatch(ProbeResult::isReachable)) {
-            return List.of("node " + nodeId + " cannot log in to any server of " + alias + "; run heliograph "
+        boolean reachesNone = probes.stream().noneMatch(ProbeResult::isReachable);
+        List<String> errors = probes.stream()
+                .filter(probe -> probe.state() == ProbeResult.State.FAILED)
+                .map(ProbeResult::note)
+                .distinct()
+                .toList();
+        List<String> warnings = new ArrayList<>();
+        if (reachesNone || !errors.isEmpty()) {
+            warnings.add("node " + nodeId + " cannot log in to " + (reachesNone ? "any server" : "some servers")
+                    + " of " + alias
+                    + (errors.isEmpty() ? "" : ": " + String.join("; ", errors)) + "; run heliograph "
                     + (settings.kind() == Monitoring.Kind.MYSQL ? "doctor " : "cluster show ") + alias);
         }
-        return probes.stream()
+        probes.stream()
                 .map(ProbeResult::account)
                 .filter(account -> account.endsWith("@%"))
                 .distinct()
                 .map(account -> "the account " + account
                         + " can log in from any host: restrict it to the addresses of the nodes (docs/how-to/tls.md)")
-                .toList();
+                .forEach(warnings::add);
+        return warnings;
     }
 
     /** Probes servers that an administrator has just named; empty if this node has no login. */

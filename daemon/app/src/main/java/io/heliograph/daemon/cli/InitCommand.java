@@ -1,6 +1,7 @@
 package io.heliograph.daemon.cli;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.heliograph.core.config.Configuration.DatabaseEncryption;
 import io.heliograph.core.config.ConfigurationException;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
@@ -61,15 +62,23 @@ final class InitCommand extends CliCommand {
             names = "--database-ca",
             paramLabel = "FILE",
             description = "The CA certificate that verifies the database servers (PEM). Nodes that you add later"
-                    + " use it, too. Without it, the nodes connect to the databases without TLS.")
+                    + " use it, too. Without it, the nodes accept any certificate.")
     @Nullable
     Path databaseCa;
 
     @Option(
+            names = "--database-tls",
+            paramLabel = "MODE",
+            description = "Whether connections to database servers need TLS: required, optional or none. With the"
+                    + " last two, passwords can cross the network in clear. Default: required.")
+    DatabaseEncryption databaseTls = DatabaseEncryption.REQUIRED;
+
+    @Option(
             names = "--trust-server-keys",
-            description = "Let the nodes log in to MySQL without TLS. Use this only on a trusted network, because"
-                    + " an attacker who takes over a server's address can read the password. MariaDB does not"
-                    + " need this option.")
+            description =
+                    "Let the nodes log in to MySQL without --database-ca. Use this only on a trusted network, because"
+                            + " an attacker who takes over a server's address can read the password. MariaDB does not"
+                            + " need this option.")
     boolean trustsServerKeys;
 
     @Option(
@@ -96,8 +105,8 @@ final class InitCommand extends CliCommand {
         List<Node> created;
         Map<Path, FileTime> before = files(target);
         try {
-            deployment =
-                    Deployment.of(group, nodes, dataDir, new Deployment.DatabaseTrust(databaseCa, trustsServerKeys));
+            deployment = Deployment.of(
+                    group, nodes, dataDir, new Deployment.DatabaseTrust(databaseTls, databaseCa, trustsServerKeys));
             Path settings = configuresCli ? settingsDirectory(target.resolve(Deployment.CLI)) : null;
             DiskFailure.probe(target, (nodes.size() + 1) * BYTES_PER_NODE);
             created = deployment.write(target, renew);

@@ -1,18 +1,20 @@
 package io.heliograph.daemon.cli;
 
+import io.heliograph.core.config.Configuration.DatabaseEncryption;
+import io.heliograph.daemon.DatabaseTlsSettings;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.daemon.cli.terminal.ExitCodes;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.client.DatabaseLogin;
+import io.heliograph.failover.db.client.DatabaseTls;
 import io.heliograph.failover.db.client.ErrantTransactions;
 import io.heliograph.failover.db.client.SavedFile;
 import io.heliograph.failover.db.client.ServerRequest;
 import io.heliograph.kv.SecretFile;
 import io.heliograph.net.HostPort;
 import io.heliograph.raft.TlsFiles;
-import io.heliograph.raft.net.TlsContext;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +23,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Optional;
-import javax.net.ssl.SSLContext;
+import org.apache.commons.lang3.EnumUtils;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -102,14 +104,19 @@ final class SaveErrantCommand extends CliCommand {
         }
     }
 
-    private @Nullable SSLContext tls() throws IOException {
+    private @Nullable DatabaseTls tls() throws IOException {
         Path ca = variable("ADMIN_CA").map(Path::of).orElse(null);
-        if (ca == null) {
-            return null;
-        }
-        Optional<TlsFiles> own = variable("ADMIN_CERTIFICATE")
-                .map(certificate -> new TlsFiles(Path.of(certificate), Path.of(required("ADMIN_KEY")), ca));
-        return TlsContext.client(ca, own, Instant.now()).context();
+        TlsFiles own = ca == null
+                ? null
+                : variable("ADMIN_CERTIFICATE")
+                        .map(certificate -> new TlsFiles(Path.of(certificate), Path.of(required("ADMIN_KEY")), ca))
+                        .orElse(null);
+        DatabaseEncryption encryption = variable("ADMIN_TLS")
+                .map(word -> Optional.ofNullable(EnumUtils.getEnumIgnoreCase(DatabaseEncryption.class, word))
+                        .orElseThrow(
+                                () -> CliException.usage("HELIOGRAPH_ADMIN_TLS should be required, optional or none")))
+                .orElse(null);
+        return new DatabaseTlsSettings(encryption, ca, own).read();
     }
 
     private Optional<String> variable(String name) {

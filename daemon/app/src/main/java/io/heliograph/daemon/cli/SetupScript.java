@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.heliograph.daemon.cli.client.ApiClient;
 import io.heliograph.daemon.cli.terminal.CliException;
 import io.heliograph.failover.db.Flavor;
+import io.heliograph.failover.db.OptionFile;
 import io.heliograph.kv.ServerText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -42,6 +43,7 @@ final class SetupScript {
             "|",
             "(read_only|super_read_only|log_slave_updates|log_replica_updates|sync_binlog) = 1",
             "(slave|replica)_net_timeout = [0-9]{1,2}",
+            "max_connect_errors = [1-9][0-9]{6,18}",
             "log_bin",
             "event_scheduler = ON",
             "plugin_load_add = semisync_(master|slave|source|replica)\\.so",
@@ -181,6 +183,7 @@ final class SetupScript {
                 || needs.path("clonePlugin").asBoolean()
                 || needs.path("lockPlugin").asBoolean()
                 || needs.path("flushCommits").asBoolean()
+                || needs.path("connectErrors").asBoolean()
                 || needs.hasNonNull("writableReplicaId");
     }
 
@@ -256,6 +259,9 @@ final class SetupScript {
         }
         if (needs.path("flushCommits").asBoolean()) {
             sql.add("set global sync_binlog = 1, global innodb_flush_log_at_trx_commit = 1");
+        }
+        if (needs.path("connectErrors").asBoolean()) {
+            sql.add(OptionFile.MAX_CONNECT_ERRORS.statement());
         }
         if (needs.path("lockPlugin").asBoolean()) {
             // some packages lack the library, and the script must not fail there

@@ -6,6 +6,7 @@ import io.heliograph.core.auth.Role;
 import io.heliograph.core.auth.SecretHash;
 import io.heliograph.core.auth.Tokens;
 import io.heliograph.core.auth.Tokens.Token;
+import io.heliograph.core.config.Configuration.DatabaseEncryption;
 import io.heliograph.core.config.ConfigurationException;
 import io.heliograph.core.config.SecretFileWriter;
 import io.heliograph.core.config.TokensFile;
@@ -55,11 +56,11 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
             Pattern.compile("([A-Za-z0-9_-]{1,59})=([^:,\\[\\]]+|\\[[0-9A-Fa-f:.]+])(?::([0-9]{1,5}),([0-9]{1,5}))?");
 
     /**
-     * @param ca a PEM file with the CA of the servers' certificates; null for the group's last one, or no TLS if it has
-     *     none
+     * @param tls {@code topology.mysql.tls}
+     * @param ca a PEM file with the CA of the servers' certificates; null for the group's last one, if it has one
      * @param trustsServerKeys {@code topology.mysql.trust-server-keys}
      */
-    public record DatabaseTrust(@Nullable Path ca, boolean trustsServerKeys) {}
+    public record DatabaseTrust(DatabaseEncryption tls, @Nullable Path ca, boolean trustsServerKeys) {}
 
     /**
      * @param raft address for Raft connections
@@ -140,6 +141,10 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
         Tokens known = isNew ? Tokens.NONE : TokensFile.read(tokensFile);
         checkOwner(directory);
         checkComplete(directory);
+        if (databases.tls() != DatabaseEncryption.REQUIRED
+                && (databases.ca() != null || Files.exists(directory.resolve(DATABASE_CA)))) {
+            throw new IllegalArgumentException("with a CA for the databases, --database-tls must be required");
+        }
         if (!isNew && !Files.exists(caFile)) {
             throw new NoSuchFileException(caFile + ", the CA of the existing nodes; restore it");
         }
@@ -195,7 +200,7 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
         if (isNew) {
             TokensFile.write(tokensFile, all);
         }
-        // kept, so that a node that is added later does not silently connect without TLS
+        // kept, so that a node that is added later does not silently accept any certificate
         Path databaseCa = directory.resolve(DATABASE_CA);
         if (databases.ca() != null) {
             Files.copy(databases.ca(), databaseCa, StandardCopyOption.REPLACE_EXISTING);
@@ -329,7 +334,7 @@ public record Deployment(String group, List<Node> nodes, String dataDir, Databas
                         self.listen(self.raft()),
                         members.stripTrailing() + "\n",
                         self.listen(self.http()),
-                        (hasDatabaseCa ? ", ca: " + DATABASE_CA : "")
+                        ", tls: " + databases.tls() + (hasDatabaseCa ? ", ca: " + DATABASE_CA : "")
                                 + (databases.trustsServerKeys() ? ", trust-server-keys: true" : ""));
     }
 }

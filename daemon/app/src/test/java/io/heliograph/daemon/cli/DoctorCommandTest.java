@@ -304,6 +304,32 @@ class DoctorCommandTest {
     }
 
     @Test
+    void when_max_connect_errors_is_small_then_that_is_only_a_warning_and_both_generators_raise_it() {
+        add();
+        two.variables.put("max_connect_errors", "100");
+
+        assertThat(run("doctor orders").out().lines().filter(line -> line.contains("max_connect_errors")))
+                .singleElement()
+                .asString()
+                .contains("warning");
+        assertThat(run("generate sql orders " + two.address()).out())
+                .contains("set global max_connect_errors = 4294967295;");
+        assertThat(run("generate sql orders " + three.address()).out()).doesNotContain("max_connect_errors");
+        assertThat(run("generate option-file orders " + three.address()).out())
+                .contains("max_connect_errors = 4294967295")
+                .doesNotContain("skip_name_resolve");
+    }
+
+    @Test
+    void when_a_replica_crosses_a_network_without_tls_then_that_is_noted() {
+        add();
+        two.moreStatus = Map.of("Master_Host", "192.0.2.1", "Master_SSL_Allowed", "No");
+        three.moreStatus = Map.of("Master_Host", "192.0.2.1", "Master_SSL_Allowed", "Yes");
+
+        assertThat(run("doctor orders").out()).containsOnlyOnce("set master_ssl = 1");
+    }
+
+    @Test
     void when_an_option_file_is_printed_then_no_option_lets_a_crash_truncate_commits() {
         add();
         assertThat(run("generate option-file orders").out())

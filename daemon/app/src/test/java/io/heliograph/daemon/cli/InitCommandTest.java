@@ -174,6 +174,20 @@ class InitCommandTest {
     }
 
     @Test
+    void when_no_option_permits_clear_text_then_database_connections_need_tls() throws Exception {
+        init("dc1=10.0.1.5");
+        init("--database-tls", "optional", "dc1=10.0.1.5", "dc2=10.0.2.5");
+
+        assertThat(load("dc1").topology().mysql().tls()).isEqualTo(Configuration.DatabaseEncryption.REQUIRED);
+        assertThat(load("dc2").topology().mysql().tls()).isEqualTo(Configuration.DatabaseEncryption.OPTIONAL);
+
+        String ca = directory().resolve("cli/ca.pem").toString();
+        init("--database-tls", "none", "--database-ca", ca, "dc1=10.0.1.5", "dc2=10.0.2.5", "dc3=10.0.3.5")
+                .expectFailure(ExitCodes.USAGE, "--database-tls");
+        assertThat(directory().resolve("dc3")).doesNotExist();
+    }
+
+    @Test
     void when_the_trust_in_database_servers_is_given_then_new_nodes_get_it() throws Exception {
         init("--trust-server-keys", "dc1=10.0.1.5");
         Path ca = directory().resolve("cli/ca.pem");

@@ -345,20 +345,38 @@ public record Configuration(
         }
     }
 
+    /** Whether the connections to database servers need TLS. */
+    public enum DatabaseEncryption {
+        REQUIRED,
+        OPTIONAL,
+        NONE;
+
+        /** As in the file. */
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
     /**
      * @param user Database user with which the node probes the servers. If you omit this block, the node does not
      *     monitor this kind of database.
      * @param passwordFile File with the password of the user.
-     * @param ca CA certificates that verify the database servers (PEM). Without them, the node connects without TLS.
+     * @param tls Whether [connections to the servers](../how-to/tls.md#encrypt-database-connections) need TLS. With
+     *     `required`, only a loopback address may lack it. `optional` uses TLS where a server offers it, and `none`
+     *     never does. The default is like `optional`, but reports each unencrypted connection as a problem.
+     * @param ca CA certificates that verify the database servers (PEM). With them, every server needs TLS. Without
+     *     them, the node accepts any certificate.
      * @param certificate Client certificate (PEM), which the servers can require to [protect the
      *     logins](../how-to/tls.md#protect-the-nodes-database-logins). You must also set `ca` and `key`.
      * @param key Private key of the certificate (PEM, not encrypted).
-     * @param trustServerKeys Whether to send the password without TLS, encrypted with the RSA public key that the MySQL
-     *     server presents. An attacker who takes over the server's address can then read the password.
+     * @param trustServerKeys Whether a MySQL server gets the password although no `ca` has verified its certificate or
+     *     RSA key. An attacker who takes over the server's address can then read the password.
      */
     public record DatabaseLoginFiles(
             @Key String user,
             @Key Path passwordFile,
+            @Key @Nullable DatabaseEncryption tls,
             @Key @Nullable Path ca,
             @Key @Nullable Path certificate,
             @Key @Nullable Path key,

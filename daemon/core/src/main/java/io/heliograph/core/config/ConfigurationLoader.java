@@ -300,6 +300,9 @@ public final class ConfigurationLoader {
     private DatabaseLoginFiles check(DatabaseLoginFiles login, Section at) {
         check(new UserLogin(login.user(), login.passwordFile()), at);
         checkCa(at, "ca", login.ca());
+        if (login.ca() != null && login.tls() != null && login.tls() != Configuration.DatabaseEncryption.REQUIRED) {
+            at.problem("tls", "contradicts ca, which requires TLS; remove one of them");
+        }
         TlsFiles own = login.own();
         if (own != null) {
             check(at, "certificate", () -> TlsContext.client(own.ca(), Optional.of(own), now));

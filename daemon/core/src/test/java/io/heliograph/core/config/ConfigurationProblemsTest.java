@@ -372,6 +372,12 @@ class ConfigurationProblemsTest {
     }
 
     @Test
+    void when_a_database_login_has_a_ca_but_permits_clear_text_then_that_is_reported() throws Exception {
+        assertThat(config.problems(MINIMAL + "topology: {mysql: {user: a, password-file: b, ca: c, tls: optional}}\n"))
+                .contains("h.yaml:8: topology.mysql.tls: contradicts ca, which requires TLS; remove one of them");
+    }
+
+    @Test
     void when_a_key_is_retired_then_the_problem_names_its_replacement() throws Exception {
         String retired = "cluster: a\ntopology: {failover-program: a, moves: a, clusters: {orders: {moves: a}}}\n";
         assertThat(String.join("\n", config.problems(MINIMAL + retired)))

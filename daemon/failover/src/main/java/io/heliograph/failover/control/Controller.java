@@ -408,7 +408,13 @@ public final class Controller {
                         ? Optional.of(List.of())
                         : ask(alias, ClusterController::statusInputs))
                 .filter(unused -> !entry.cluster.isDemoting())
-                .map(ofController -> List.of(ofController, entry.cluster, monitor.diagnosis(alias)));
+                .map(ofController -> List.of(
+                        ofController,
+                        entry.cluster,
+                        monitor.diagnosis(alias),
+                        Conditions.expiredTimers(
+                                Objects.requireNonNullElse(entry.status, ClusterStatus.INITIAL),
+                                context.now().wall())));
         if (entry.composition.isCurrent(inputs)
                 || entry.status == null
                 || clusters.size() < MANY_CLUSTERS

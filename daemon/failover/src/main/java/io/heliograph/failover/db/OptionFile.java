@@ -18,7 +18,19 @@ import org.jspecify.annotations.Nullable;
 public record OptionFile(List<Option> options, List<String> restartFor) {
 
     /** @param value null for an option without one */
-    public record Option(String name, @Nullable String value) {}
+    public record Option(String name, @Nullable String value) {
+
+        /** The statement that applies a dynamic option until the next restart. */
+        public String statement() {
+            return "set global " + name + " = " + value;
+        }
+    }
+
+    /**
+     * The highest value of MariaDB. A server blocks a host after this many logins in a row were cut short, as the
+     * probes of a hung server are. {@code skip_name_resolve} would help too, but locks out accounts with host names.
+     */
+    public static final Option MAX_CONNECT_ERRORS = new Option("max_connect_errors", "4294967295");
 
     /** For a server that could not be probed. */
     public static final OptionFile UNKNOWN = new OptionFile(List.of(), List.of());
@@ -35,6 +47,7 @@ public record OptionFile(List<Option> options, List<String> restartFor) {
         List<String> restartFor = new ArrayList<>();
         options.add(new Option(status.flavor().readOnlyVariable(), "1"));
         options.add(new Option(status.flavor().netTimeoutVariable(), String.valueOf(status.shortNetTimeoutSeconds())));
+        options.add(MAX_CONNECT_ERRORS);
         if (!isPromotable) {
             return new OptionFile(options, restartFor);
         }

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param clonePlugin whether the clone plugin must be installed
  * @param lockPlugin whether MariaDB's plugin {@code metadata_lock_info} should be installed
  * @param flushCommits whether it needs the {@link Prerequisite#FLUSH_VARIABLES} set to 1
+ * @param connectErrors whether it needs {@link OptionFile#MAX_CONNECT_ERRORS}
  * @param writableReplicaId its {@link ServerStatus#id} if it is a replica that accepts writes; otherwise null
  * @param gaps why it may lack more; one line each
  */
@@ -20,6 +21,7 @@ public record ServerNeeds(
         boolean clonePlugin,
         boolean lockPlugin,
         boolean flushCommits,
+        boolean connectErrors,
         @Nullable String writableReplicaId,
         List<String> gaps) {
 

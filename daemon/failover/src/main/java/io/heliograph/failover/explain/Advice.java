@@ -6,6 +6,7 @@ import io.heliograph.command.remedy.Remedy.Action.Kind;
 import io.heliograph.core.condition.ActiveCondition;
 import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.GtidSet;
+import io.heliograph.failover.db.OptionFile;
 import io.heliograph.failover.db.Prerequisite;
 import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.db.ServerStatus.BlockedWrites;
@@ -140,6 +141,20 @@ public final class Advice {
     public static Remedy makeReadOnly(HostPort server) {
         return Remedy.of(
                 "Make " + server + " read-only. If that hangs, end it with kill -9.", Commands.makeReadOnly(server));
+    }
+
+    /** For an old master that answers with an error. */
+    public static Remedy fenceByHand(HostPort server) {
+        return Remedy.of(
+                "Make " + server + " read-only, or stop it. Then remove the cause of the error.",
+                Commands.makeReadOnly(server));
+    }
+
+    /** Unlike the statements that flush the host cache, this one works on every server, and lasts. */
+    public static Remedy raiseConnectErrors(HostPort server) {
+        return Remedy.of(
+                "Raise max_connect_errors on each of these servers, and in its option file. That lifts the block.",
+                Commands.mysql(server, OptionFile.MAX_CONNECT_ERRORS.statement()));
     }
 
     public static Remedy endPause(String alias) {

@@ -60,6 +60,10 @@ public final class ConditionText {
         return "a manual failover is blocked, because " + blocker;
     }
 
+    public static String unfenced(HostPort server) {
+        return server + " was replaced as the master, but is not fenced";
+    }
+
     public static String bypassesReadOnly(HostPort server) {
         return server + " commits writes although it is read-only";
     }

@@ -3,6 +3,7 @@ package io.heliograph.failover.preflight;
 import io.heliograph.failover.db.GtidSet;
 import io.heliograph.failover.db.OptionFile;
 import io.heliograph.failover.db.ServerStatus;
+import io.heliograph.failover.db.SourceTls;
 import io.heliograph.failover.db.client.LoginCheck;
 import io.heliograph.failover.db.client.ServerRequest;
 import io.heliograph.failover.explain.DivergenceText;
@@ -11,6 +12,7 @@ import io.heliograph.failover.model.Checklist.State;
 import io.heliograph.failover.runtime.LiveController.User;
 import io.heliograph.failover.topology.Divergence;
 import io.heliograph.kv.ServerText;
+import io.heliograph.net.HostLocal;
 import io.heliograph.net.HostPort;
 import io.netty.util.NetUtil;
 import java.util.ArrayList;
@@ -53,8 +55,9 @@ final class DoctorSettings {
                 exam.needs(server).semiSyncPlugins = OptionFile.semiSyncSides(known);
             }
             if (status == null) {
-                // the script that creates the accounts may be the only one that the operator runs on this MariaDB
+                // the script that creates the accounts may be the only one that the operator runs on this server
                 exam.needs(server).lockPlugin = logins.stream().anyMatch(login -> !login.needsSemiSyncPlugins());
+                exam.needs(server).connectErrors = !logins.isEmpty();
                 exam.add(server, Need.SWITCHOVER, State.UNKNOWN, "its settings were not checked");
                 continue;
             }
@@ -62,6 +65,7 @@ final class DoctorSettings {
             checkSettings(server, status, isPromotable);
             checkAdminPort(server, status.flavor().adminPortOption());
             checkLockPlugin(server);
+            checkConnectErrors(server);
 
             // the preflight checks report only that such a server does not replicate
             GtidSet errant = divergence.extraOn(server);
@@ -88,6 +92,20 @@ final class DoctorSettings {
                     State.WARNING,
                     "has no port for administrators, so you can be locked out at max_connections; add " + option.name()
                             + " = " + option.value() + " to its option file, and restart it");
+        }
+    }
+
+    private void checkConnectErrors(HostPort server) {
+        if (ServerRequest.outcomeOf(connections.get(server)::blocksHostsSoon)
+                .result()
+                .orElse(false)) {
+            exam.add(
+                    server,
+                    Need.MONITORING,
+                    State.WARNING,
+                    "can block the nodes after it has hung, and could then not be fenced; "
+                            + OptionFile.MAX_CONNECT_ERRORS.statement() + ", and add that to its option file");
+            exam.needs(server).connectErrors = true;
         }
     }
 
@@ -126,6 +144,15 @@ final class DoctorSettings {
                                 "its source is the host name " + ServerText.name(host)
                                         + ", so a hanging resolver blocks STOP REPLICA during a failover; on this server, set"
                                         + " options timeout:1 attempts:1 in /etc/resolv.conf, or list the servers in /etc/hosts"));
+        if (!SourceTls.of(status).isEnabled()
+                && status.sources().stream().anyMatch(source -> !HostLocal.matches(source.host()))) {
+            exam.add(
+                    server,
+                    Need.SWITCHOVER,
+                    State.NOTE,
+                    "replicates without TLS, which a switchover keeps; if all servers offer TLS, set "
+                            + status.flavor().sourceOption(SourceTls.ENABLED) + " = 1 on every replica");
+        }
         if (status.isWritable() && !status.sources().isEmpty() && !server.equals(exam.master)) {
             exam.add(server, Need.SWITCHOVER, State.WARNING, "is a replica, but accepts writes");
             exam.needs(server).writableReplicaId = status.id();

@@ -44,6 +44,7 @@ final class Examination {
         boolean clonePlugin;
         boolean lockPlugin;
         boolean flushCommits;
+        boolean connectErrors;
 
         @Nullable
         String writableReplicaId;
@@ -55,6 +56,7 @@ final class Examination {
                     clonePlugin,
                     lockPlugin,
                     flushCommits,
+                    connectErrors,
                     writableReplicaId,
                     List.copyOf(gaps));
         }

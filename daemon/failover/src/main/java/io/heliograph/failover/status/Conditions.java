@@ -64,6 +64,9 @@ public record Conditions(
     /** A failover that has not chosen a master after this time is critical, even if it names no blocker. */
     private static final Duration MAX_FAILOVER = Duration.ofSeconds(15);
 
+    /** The leader fences an old master within this time of its first answer, unless something prevents that. */
+    private static final Duration MAX_FENCE = Duration.ofSeconds(5);
+
     /** With any other detection, the master itself is in doubt, and a command that forces a failover could do harm. */
     private static final Set<Condition> WORKING_MASTER =
             EnumSet.of(Condition.NONE, Condition.REPLICATION_STOPPED, Condition.WRITABLE_REPLICA);
@@ -87,6 +90,7 @@ public record Conditions(
                         .map(ActiveCondition::since)
                         .findFirst()
                         .orElse(now)))
+                .map(each -> isFenceOverdue(each, now) ? unfenced(each) : each)
                 .toList();
         ActiveCondition ofMaster = diagnosis.ofMaster();
         String detection = ofMaster == null ? diagnosis.detection().description() : ofMaster.message();
@@ -150,6 +154,45 @@ public record Conditions(
             cluster.roles().all(ServerState::startsWithAcks).forEach(server -> all.add(acksAtStartup(server)));
         }
         return all;
+    }
+
+    // ---- old masters
+
+    /** A value that changes when time alone may change this status. */
+    public static List<Instant> expiredTimers(ClusterStatus status, Instant now) {
+        return status.conditions().stream()
+                .filter(each -> hasOutlastedFence(each, now))
+                .map(ActiveCondition::since)
+                .toList();
+    }
+
+    private static boolean hasOutlastedFence(ActiveCondition condition, Instant now) {
+        return (condition.kind() == Condition.SPLIT_BRAIN || condition.kind() == Condition.PROBE_FAILED)
+                && now.isAfter(condition.since().plus(MAX_FENCE));
+    }
+
+    private boolean isFenceOverdue(ActiveCondition condition, Instant now) {
+        if (condition.server() == null
+                || condition.severity() == Condition.Severity.CRITICAL
+                || !hasOutlastedFence(condition, now)) {
+            return false;
+        }
+        ServerState state = cluster.roles().of(condition.server());
+        if (condition.kind() == Condition.SPLIT_BRAIN) {
+            return state.isReplaced() || state.displacement() == ServerState.Displacement.FENCED;
+        }
+        return state.isUnfenced()
+                || (state.displacement() == ServerState.Displacement.DUE
+                        && cluster.policy().isAutomatic());
+    }
+
+    private static ActiveCondition unfenced(ActiveCondition condition) {
+        HostPort server = Objects.requireNonNull(condition.server());
+        return condition
+                .withFact(ConditionText.unfenced(server))
+                .withImpact(Impact.WRONG_MASTER)
+                .withRemedy(
+                        condition.kind() == Condition.PROBE_FAILED ? Advice.fenceByHand(server) : condition.remedy());
     }
 
     // ---- transitions

@@ -9,6 +9,7 @@ import io.heliograph.failover.db.Inspection;
 import io.heliograph.failover.db.Operation;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.failover.db.Outcome.State;
+import io.heliograph.failover.db.ServerStatus;
 import io.heliograph.failover.db.client.DatabaseLogin;
 import io.heliograph.failover.db.client.DatabaseProbe;
 import io.heliograph.failover.db.client.FakeDatabase;
@@ -67,6 +68,31 @@ class AdminConnectionsTest {
         probe.close();
         master.close();
         replica.close();
+    }
+
+    /** The response is from Percona's manual, "Binary logs and replication improvements". */
+    @Test
+    void when_the_marker_is_not_logged_then_it_fails_and_names_the_variable() throws IOException {
+        start(false);
+        master.variables.put("binlog_skip_flush_commands", "ON");
+
+        Outcome<GtidSet> marked = admin.execute("orders", master.address(), new Operation.WriteMarker(), () -> true);
+
+        assertThat(marked.state()).isEqualTo(Outcome.State.ERROR);
+        assertThat(marked.message()).contains("binlog_skip_flush_commands");
+    }
+
+    /** The file name is from MariaDB's {@code Docs/replication/binlog.md}. */
+    @Test
+    void when_the_binary_log_is_in_innodb_then_the_server_is_probed_but_not_reparented() throws IOException {
+        start(true);
+        master.binaryLog = "binlog-000001.ibb";
+
+        ServerStatus status = probe.probeOnce(master.address()).join();
+
+        assertThat(status.isWritable()).isTrue();
+        assertThat(status.starts()).isZero();
+        assertThat(status.replicationBlockers()).singleElement().asString().contains("binlog_storage_engine");
     }
 
     private void read(FakeDatabase server) {

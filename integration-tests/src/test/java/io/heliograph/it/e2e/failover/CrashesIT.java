@@ -270,6 +270,7 @@ class CrashesIT {
         String semiSync = servers.either("rpl_semi_sync_master", "loose_rpl_semi_sync_source");
         List<String> options = List.of(
                 "sync_binlog = 1",
+                "max_connect_errors = 4294967295",
                 "innodb_flush_log_at_trx_commit = 1",
                 servers.either("log_slave_updates", "log_replica_updates") + " = 1",
                 servers.either("slave", "replica") + "_net_timeout = 4",

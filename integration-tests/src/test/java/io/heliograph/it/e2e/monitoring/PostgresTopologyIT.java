@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.heliograph.failover.db.client.DatabaseLogin;
+import io.heliograph.failover.db.client.DatabaseProbe;
 import io.heliograph.it.daemon.CliResult;
 import io.heliograph.it.daemon.Distribution;
 import io.heliograph.it.daemon.HeliographGroup;
 import io.heliograph.it.servers.PostgresServer;
+import io.heliograph.net.HostPort;
 import io.heliograph.testing.Patience;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -91,6 +94,43 @@ class PostgresTopologyIT {
             }
         }
         throw new AssertionError(server.address() + " is not monitored");
+    }
+
+    /** Any replica that is left on an old primary keeps the nodes from publishing a promoted standby. */
+    @Test
+    void when_an_archiver_and_a_subscriber_are_connected_then_only_the_standby_counts_as_a_replica() throws Exception {
+        try (PostgresServer primary = PostgresServer.start()) {
+            run(primary, "alter system set wal_level = logical");
+            primary.restart();
+            run(primary, "select pg_create_logical_replication_slot('changes', 'test_decoding')");
+            List<Process> clients = List.of(
+                    primary.startClient(
+                            "pg_receivewal", "--no-loop", "--status-interval=1", "--directory=" + directory),
+                    primary.startClient(
+                            "pg_recvlogical",
+                            "--no-loop",
+                            "--start",
+                            "--status-interval=1",
+                            "--slot=changes",
+                            "--file=/dev/null"));
+            DatabaseLogin login = new DatabaseLogin(primary.user(), primary.password(), null, false);
+            try (PostgresServer standby = PostgresServer.replicaOf(primary);
+                    DatabaseProbe probe = DatabaseProbe.postgresql(server -> login, SOON)) {
+                await("three WAL senders")
+                        .atMost(SOON)
+                        .ignoreExceptions()
+                        .untilAsserted(
+                                () -> run(
+                                        primary,
+                                        "select 1 / (count(*) = 3)::int from pg_stat_replication where state = 'streaming' and write_lsn is not null"));
+
+                HostPort address = HostPort.parse(primary.address());
+                assertThat(probe.probeOnce(address).join().replicas()).isOne();
+                assertThat(probe.replicas(address).join().count()).isOne();
+            } finally {
+                clients.forEach(Process::destroyForcibly);
+            }
+        }
     }
 
     /** Rows 1, 2, 3, 4, 5 and 9. */

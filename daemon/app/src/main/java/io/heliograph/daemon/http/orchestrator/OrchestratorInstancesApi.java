@@ -238,7 +238,8 @@ public record OrchestratorInstancesApi(LocalNode node, LiveController controller
                         .flatMap(status -> status.conditions().stream())
                         .filter(condition -> ANALYSES.containsKey(condition.kind())
                                 && (condition.server() == null || condition.severity() == Condition.Severity.CRITICAL)
-                                && condition.impact() != Impact.WRITES_LOST)
+                                && condition.impact() != Impact.WRITES_LOST
+                                && condition.impact() != Impact.WRONG_MASTER)
                         .map(condition -> analysis(cluster, condition)))));
     }
 

@@ -66,6 +66,7 @@ public record DoctorApi(LocalNode node, Preflights preflights, Declarations decl
             boolean clonePlugin,
             boolean lockPlugin,
             boolean flushCommits,
+            boolean connectErrors,
             @Nullable String writableReplicaId,
             List<String> gaps) {
 
@@ -76,6 +77,7 @@ public record DoctorApi(LocalNode node, Preflights preflights, Declarations decl
                     needs.clonePlugin(),
                     needs.lockPlugin(),
                     needs.flushCommits(),
+                    needs.connectErrors(),
                     needs.writableReplicaId(),
                     needs.gaps());
         }

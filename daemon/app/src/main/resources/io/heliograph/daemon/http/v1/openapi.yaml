@@ -1226,6 +1226,7 @@ components:
               clonePlugin: { type: boolean, description: Whether the clone plugin must be installed. }
               lockPlugin: { type: boolean, description: Whether MariaDB's plugin metadata_lock_info should be installed. }
               flushCommits: { type: boolean, description: Whether it needs sync_binlog = 1 and innodb_flush_log_at_trx_commit = 1. }
+              connectErrors: { type: boolean, description: Whether it needs a larger max_connect_errors. }
               writableReplicaId: { type: [string, "null"], description: Its server_id or server_uuid if it is a replica that accepts writes. }
               gaps: { type: array, items: { type: string }, description: Why it may lack more. }
               options:
@@ -1233,7 +1234,7 @@ components:
                 description: Settings for its option file; empty if it cannot be probed.
                 items: { type: object, properties: { name: { type: string }, value: { type: [string, "null"] } }, required: [name, value], additionalProperties: false }
               restartFor: { type: array, items: { type: string }, description: The settings among them that need a restart. }
-            required: [server, accounts, semiSyncPlugins, clonePlugin, lockPlugin, flushCommits, writableReplicaId, gaps, options, restartFor]
+            required: [server, accounts, semiSyncPlugins, clonePlugin, lockPlugin, flushCommits, connectErrors, writableReplicaId, gaps, options, restartFor]
             additionalProperties: false
         newServer:
           description: What a server that does not replicate yet needs, before it can be added and rebuilt. The fields are those of a listed server.
@@ -1244,10 +1245,11 @@ components:
             clonePlugin: { type: boolean }
             lockPlugin: { const: false }
             flushCommits: { const: false }
+            connectErrors: { const: false }
             writableReplicaId: { description: Always null., type: [string, "null"] }
             gaps: { type: array, items: { type: string } }
             hasSuperReadOnly: { description: Whether the servers have that variable., type: boolean }
-          required: [accounts, semiSyncPlugins, clonePlugin, lockPlugin, flushCommits, writableReplicaId, gaps, hasSuperReadOnly]
+          required: [accounts, semiSyncPlugins, clonePlugin, lockPlugin, flushCommits, connectErrors, writableReplicaId, gaps, hasSuperReadOnly]
           additionalProperties: false
       required: [alias, master, masterUnknown, ok, checks, servers, newServer]
       additionalProperties: false

@@ -85,6 +85,11 @@ final class AdminSession implements AutoCloseable {
         return address;
     }
 
+    /** See {@link LastLogins#hasTls}. */
+    boolean hasTlsTo(HostPort server) {
+        return probe.lastLogins().hasTls(server);
+    }
+
     /** Of the {@link #last} status. */
     Flavor flavor() {
         return last.flavor();
@@ -311,8 +316,10 @@ final class AdminSession implements AutoCloseable {
      * Writes a no-op transaction to the binary log.
      *
      * @return the executed GTID set afterwards, which a healthy replica soon contains
+     * @throws ServerError also if that set has not grown, because containing it would prove nothing
      */
     GtidSet writeNoOp() throws ServerError, IOException {
+        GtidSet before = refresh().executed();
         ServerSession other = connect();
         try (other) {
             other.run(NO_OP, TIMEOUT);
@@ -322,6 +329,11 @@ final class AdminSession implements AutoCloseable {
                     "commits are blocked: they may wait for a semi-sync ACK, the disk may be full, or a backup may hold a lock ("
                             + e.getMessage() + ")");
         }
-        return refresh().executed();
+        GtidSet after = refresh().executed();
+        if (before.contains(after)) {
+            throw new ServerError("it has not written " + NO_OP
+                    + " to its binary log; on Percona Server, turn binlog_skip_flush_commands off");
+        }
+        return after;
     }
 }

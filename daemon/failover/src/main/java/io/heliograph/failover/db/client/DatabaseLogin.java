@@ -1,16 +1,18 @@
 package io.heliograph.failover.db.client;
 
-import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Credentials and TLS settings for a database connection.
  *
- * @param tls verifies the server's certificate and host name; null for connections without TLS
- * @param trustsKeys whether, without TLS, the password may be encrypted with an unverified RSA key that a MySQL server
- *     sends
+ * @param tls null for connections without TLS
+ * @param trustsKeys whether a MySQL server may get the password although its certificate or RSA key is unverified
  */
-public record DatabaseLogin(String user, String password, @Nullable SSLContext tls, boolean trustsKeys) {
+public record DatabaseLogin(String user, String password, @Nullable DatabaseTls tls, boolean trustsKeys) {
+    boolean has(DatabaseTls.Mode mode) {
+        return tls != null && tls.mode() == mode;
+    }
+
     /** Omits the password. */
     @Override
     public String toString() {

@@ -82,7 +82,9 @@ public final class DatabaseProbe implements AutoCloseable {
             MYSQL_REPLICA_HOSTS);
 
     private static final List<String> POSTGRES_REPLICAS = List.of(
-            "select coalesce(host(client_addr), 'localhost') as client from pg_stat_replication where state in ('streaming', 'catchup')");
+            "select coalesce(host(client_addr), 'localhost') as client from " + StatusQueries.POSTGRES_STANDBYS);
+
+    private static final String NO_HBA_ENTRY = "28000";
 
     /** Client addresses of a replica that runs on the same machine as its source. */
     private static final Set<String> LOCAL = Set.of("localhost", "127.0.0.1", "::1");
@@ -127,6 +129,8 @@ public final class DatabaseProbe implements AutoCloseable {
     private final Logins logins;
     private final Logins adminLogins;
     private final Duration timeout;
+    private final Predicate<InetAddress> isLoopback;
+    private final LastLogins lastLogins = new LastLogins();
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(
             1, new DefaultThreadFactory("database-probe", true), NioIoHandler.newFactory());
     private final AtomicBoolean isClosed = new AtomicBoolean();
@@ -187,7 +191,9 @@ public final class DatabaseProbe implements AutoCloseable {
 
     private final Map<HostPort, SourceNames> sourceNames = new ConcurrentHashMap<>();
 
-    private DatabaseProbe(boolean isMySql, Logins logins, Logins adminLogins, Duration timeout) {
+    DatabaseProbe(
+            boolean isMySql, Logins logins, Logins adminLogins, Duration timeout, Predicate<InetAddress> isLoopback) {
+        this.isLoopback = isLoopback;
         this.isMySql = isMySql;
         this.logins = logins;
         this.adminLogins = adminLogins;
@@ -200,12 +206,12 @@ public final class DatabaseProbe implements AutoCloseable {
      * @param adminLogins credentials for {@link #openSession}
      */
     public static DatabaseProbe mysql(Logins logins, Logins adminLogins, Duration timeout) {
-        return new DatabaseProbe(true, logins, adminLogins, timeout);
+        return new DatabaseProbe(true, logins, adminLogins, timeout, InetAddress::isLoopbackAddress);
     }
 
     /** For PostgreSQL 13 and newer. */
     public static DatabaseProbe postgresql(Logins logins, Duration timeout) {
-        return new DatabaseProbe(false, logins, logins, timeout);
+        return new DatabaseProbe(false, logins, logins, timeout, InetAddress::isLoopbackAddress);
     }
 
     /**
@@ -264,8 +270,7 @@ public final class DatabaseProbe implements AutoCloseable {
     }
 
     private static boolean isTooManyConnections(@Nullable Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        return cause instanceof ServerError error && error.isTooManyConnections();
+        return ServerError.hasCode(failure, ServerError.TOO_MANY_CONNECTIONS);
     }
 
     /** @param status null if the server was too full for the probe */
@@ -348,6 +353,10 @@ public final class DatabaseProbe implements AutoCloseable {
 
     void rememberBinlogFilters(HostPort server, String runId, Map<String, String> filters) {
         binlogFilters.put(server, Map.of(runId, filters));
+    }
+
+    public LastLogins lastLogins() {
+        return lastLogins;
     }
 
     /** Classifies the exception of a failed probe. */
@@ -494,6 +503,7 @@ public final class DatabaseProbe implements AutoCloseable {
     /** Closes the connections to a server that is no longer monitored, and lifts its measures. */
     public void forget(HostPort server) {
         stalls.remove(server);
+        lastLogins.forget(server);
         binlogFilters.remove(server);
         tables.remove(server);
         sourceNames.remove(server);
@@ -516,37 +526,51 @@ public final class DatabaseProbe implements AutoCloseable {
         if (login == null) {
             return CompletableFuture.failedFuture(new CancellationException("no administrator has named this server"));
         }
-        return address(server.host()).thenCompose(address -> {
-            SqlConnection connection =
-                    isMySql ? new MySqlConnection(server, login) : new PostgresConnection(server, login);
-            ChannelFuture connecting = new Bootstrap()
-                    .group(loop)
-                    .channel(NioSocketChannel.class)
-                    .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, 0)
-                    .handler(connection)
-                    .connect(new InetSocketAddress(address, server.port()));
-            CompletableFuture<Boolean> established = new CompletableFuture<>();
-            ServerTimeout.limit(established, timeout, loop);
-            established.exceptionally(connection.loggedIn::completeExceptionally);
-            connecting.addListener(connected -> {
-                established.complete(true);
-                Throwable cause = connected.cause();
-                if (cause instanceof ChannelException) {
-                    // this node has too many open files, for example
-                    cause = new CancellationException("this node cannot open a connection: " + cause.getCause());
-                }
-                if (cause != null) {
-                    connection.loggedIn.completeExceptionally(cause);
-                }
-            });
-            ServerTimeout.limit(connection.loggedIn, timeout.multipliedBy(2), loop);
-            connection.loggedIn.whenComplete((open, failure) -> {
-                if (failure instanceof TimeoutException) {
-                    connecting.channel().close();
-                }
-            });
-            return connection.loggedIn;
+        DatabaseLogin withoutTls = new DatabaseLogin(login.user(), login.password(), null, login.trustsKeys());
+        return address(server.host())
+                .thenCompose(address -> logIn(server, address, login)
+                        .exceptionallyCompose(failure -> login.has(DatabaseTls.Mode.OPTIONAL) && isTlsUnusable(failure)
+                                ? logIn(server, address, withoutTls)
+                                : CompletableFuture.failedFuture(failure)))
+                .whenComplete((connection, failure) -> lastLogins.record(server, connection, failure));
+    }
+
+    /** A server can offer only obsolete protocols, and {@code pg_hba.conf} can admit a user only without TLS. */
+    private static boolean isTlsUnusable(Throwable failure) {
+        return ServerError.hasCode(failure, ServerError.TLS_FAILED) || ServerError.hasCode(failure, NO_HBA_ENTRY);
+    }
+
+    private CompletableFuture<SqlConnection> logIn(HostPort server, InetAddress address, DatabaseLogin login) {
+        SqlConnection connection = isMySql
+                ? new MySqlConnection(server, isLoopback.test(address), login)
+                : new PostgresConnection(server, isLoopback.test(address), login);
+        ChannelFuture connecting = new Bootstrap()
+                .group(loop)
+                .channel(NioSocketChannel.class)
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, 0)
+                .handler(connection)
+                .connect(new InetSocketAddress(address, server.port()));
+        CompletableFuture<Boolean> established = new CompletableFuture<>();
+        ServerTimeout.limit(established, timeout, loop);
+        established.exceptionally(connection.loggedIn::completeExceptionally);
+        connecting.addListener(connected -> {
+            established.complete(true);
+            Throwable cause = connected.cause();
+            if (cause instanceof ChannelException) {
+                // this node has too many open files, for example
+                cause = new CancellationException("this node cannot open a connection: " + cause.getCause());
+            }
+            if (cause != null) {
+                connection.loggedIn.completeExceptionally(cause);
+            }
         });
+        ServerTimeout.limit(connection.loggedIn, timeout.multipliedBy(2), loop);
+        connection.loggedIn.whenComplete((open, failure) -> {
+            if (failure instanceof TimeoutException) {
+                connecting.channel().close();
+            }
+        });
+        return connection.loggedIn;
     }
 
     /** Falls back to the last known address, so that a slow DNS server does not make databases look dead. */

@@ -311,7 +311,7 @@ public final class MySqlAdmin implements AutoCloseable {
         admin.set(assignments);
         Flavor flavor = admin.flavor();
         ReplicationLogin login = replication.get();
-        SourceTls tls = wasMaster ? SourceOptions.orDefault(replicaTls, admin) : SourceTls.of(now);
+        SourceTls tls = wasMaster ? SourceOptions.orDefault(replicaTls, admin, master) : SourceTls.of(now);
         List<String> options = new ArrayList<>(
                 login == null && !wasMaster
                         ? SourceOptions.address(flavor, master)

@@ -158,7 +158,8 @@ public final class MySqlClone implements AutoCloseable {
 
     private void copy() throws ServerError, IOException {
         // without the clause, the server uses TLS if the donor offers it
-        String tls = SourceOptions.orDefault(donor.tls(), admin).isEnabled() ? " require ssl" : "";
+        String tls =
+                SourceOptions.orDefault(donor.tls(), admin, donor.address()).isEnabled() ? " require ssl" : "";
         String sql = "clone instance from '" + quoted(donor.login().user()) + "'@'"
                 + quoted(donor.address().host()) + "':" + donor.address().port();
         ServerSession locked = admin.session();

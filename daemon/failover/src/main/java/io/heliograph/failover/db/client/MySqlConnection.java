@@ -13,12 +13,14 @@ import java.nio.ByteOrder;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.spec.X509EncodedKeySpec;
+import java.time.Duration;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.crypto.Cipher;
@@ -70,6 +72,18 @@ final class MySqlConnection extends SqlConnection {
     private static final String NATIVE = "mysql_native_password";
     private static final String SHA2 = "caching_sha2_password";
 
+    /** MariaDB's methods that this client lacks, and for which an account often has an alternative. */
+    private static final Set<String> SIGNING_METHODS = Set.of("client_ed25519", "parsec");
+
+    /** In bytes. MariaDB takes an Ed25519 signature of another length for a broken handshake. */
+    private static final int SIGNATURE = 64;
+
+    /** Replaces the user's name in a login that lacks TLS. The server's log shows it. */
+    private static final String USER_WITHOUT_TLS = "heliograph_needs_tls";
+
+    /** How long a server has to end a login that has already failed. */
+    private static final Duration ABANDONED_LOGIN = Duration.ofSeconds(2);
+
     /** MySQL pretends that an unknown user has a random plugin, and 8.4 does not load {@value #NATIVE}. */
     private static final String PLUGIN_NOT_LOADED = "1524";
     /** The user is unknown, its password is wrong, or no account matches the host. */
@@ -107,10 +121,14 @@ final class MySqlConnection extends SqlConnection {
 
     private long missingColumns;
     private boolean isKeyRequested;
+
+    /** Why the login fails, unless the server goes on to a supported method. */
+    private @Nullable ServerError unsupportedMethod;
+
     private EventSink events = (part, isFirst) -> false;
 
-    MySqlConnection(HostPort server, DatabaseLogin login) {
-        super(server, login);
+    MySqlConnection(HostPort server, boolean isLoopback, DatabaseLogin login) {
+        super(server, isLoopback, login);
     }
 
     @Override
@@ -141,7 +159,9 @@ final class MySqlConnection extends SqlConnection {
         if (first == ERROR) {
             ServerError error =
                     ServerError.of(Integer.toString(message.skipBytes(1).readUnsignedShortLE()));
-            if (step == Step.GREETING || step == Step.LOGIN) {
+            if (step == Step.LOGIN && unsupportedMethod != null) {
+                throw unsupportedMethod;
+            } else if (step == Step.GREETING || step == Step.LOGIN) {
                 throw DENIALS.contains(error.code())
                         ? denial(connected, error.code(), ServerText.error(error.code()), readRest(message))
                         : error;
@@ -240,19 +260,20 @@ final class MySqlConnection extends SqlConnection {
         String method = message.isReadable() ? readZeroTerminated(message) : NATIVE;
         int flags = FLAGS;
         int next = sequence + 1;
-        if (login.tls() != null) {
-            if ((capabilities & CLIENT_SSL) == 0) {
-                throw new ServerError("the server does not offer TLS");
-            }
+        ServerError refusal = refusalOfClearText("topology.mysql");
+        if (login.tls() != null && (capabilities & CLIENT_SSL) != 0) {
             flags |= CLIENT_SSL;
             send(connected, next++, header(connected, flags));
             startTls(connected, login.tls());
+        } else if (refusal != null) {
+            abandon(connected, refusal);
         }
         // the server sends an AuthSwitchRequest if it needs another plugin
         String known = method.equals(SHA2) ? SHA2 : NATIVE;
         byte[] proof = proof(known);
         ByteBuf response = header(connected, flags);
-        response.writeBytes(utf8(login.user())).writeByte(0);
+        response.writeBytes(utf8(loggedIn.isDone() ? USER_WITHOUT_TLS : login.user()))
+                .writeByte(0);
         response.writeByte(proof.length).writeBytes(proof);
         response.writeBytes(utf8(known)).writeByte(0);
         step = Step.LOGIN;
@@ -273,42 +294,68 @@ final class MySqlConnection extends SqlConnection {
         int first = message.readUnsignedByte();
         if (first == OK) {
             step = Step.IDLE;
-            loggedIn.complete(this);
-        } else if (first == EOF) {
-            String method = readZeroTerminated(message);
-            if (!method.equals(NATIVE) && !method.equals(SHA2)) {
-                throw denial(
-                        connected,
-                        "",
-                        "login with " + ServerText.name(method) + " is not supported; use " + SHA2 + " or " + NATIVE
-                                + ". MySQL also says this if it does not know user " + login.user()
-                                + " at the address of this node",
-                        "");
+            if (!loggedIn.complete(this)) {
+                close(); // an anonymous account has accepted an abandoned login
             }
-            message.readBytes(scramble);
-            send(connected, sequence + 1, connected.alloc().buffer().writeBytes(proof(method)));
+        } else if (first == EOF) {
+            send(connected, sequence + 1, connected.alloc().buffer().writeBytes(switchMethod(connected, message)));
         } else if (first == MORE_DATA) {
             int next = message.getUnsignedByte(message.readerIndex());
             if (next == FULL_LOGIN) {
-                if (login.tls() == null && !login.trustsKeys()) {
-                    throw new ServerError(
-                            "the server requests the password, but its identity is unverified: set ca for TLS, or"
-                                    + " trust-server-keys in a trusted network");
-                }
-                isKeyRequested = login.tls() == null;
-                ByteBuf response = connected.alloc().buffer();
-                send(
-                        connected,
-                        sequence + 1,
-                        login.tls() == null
-                                ? response.writeByte(REQUEST_KEY)
-                                : response.writeBytes(utf8(login.password())).writeByte(0));
+                send(connected, sequence + 1, connected.alloc().buffer().writeBytes(fullLogin(connected)));
             } else if (next == '-' && isKeyRequested && message.readableBytes() < MAX_KEY) {
                 isKeyRequested = false; // one key for each login
                 byte[] encrypted = encryptedPassword(readRest(message));
                 send(connected, sequence + 1, connected.alloc().buffer().writeBytes(encrypted));
             }
             // otherwise fast authentication succeeded and an OK packet follows; a protocol violation gets no response
+        }
+    }
+
+    /** The response to an AuthSwitchRequest. */
+    private byte[] switchMethod(ChannelHandlerContext connected, ByteBuf request) {
+        String method = readZeroTerminated(request);
+        if (method.equals(NATIVE) || method.equals(SHA2)) {
+            unsupportedMethod = null;
+            request.readBytes(scramble);
+            return proof(method);
+        }
+        String supported = Flavor.of(version).hasUniqueId()
+                ? SHA2 + " or " + NATIVE + ". MySQL also says this if it does not know user " + login.user()
+                        + " at the address of this node"
+                : NATIVE + ", which can be the account's second method";
+        unsupportedMethod = denial(
+                connected, "", "login with " + ServerText.name(method) + " is not supported; use " + supported, "");
+        if (SIGNING_METHODS.contains(method)) {
+            return new byte[SIGNATURE]; // MariaDB rejects it, and tries the account's next method
+        }
+        abandon(connected, unsupportedMethod);
+        return new byte[1];
+    }
+
+    /** The response to a request of {@value #SHA2} for the password itself. */
+    private byte[] fullLogin(ChannelHandlerContext connected) {
+        if (!login.has(DatabaseTls.Mode.VERIFIED) && !login.trustsKeys()) {
+            abandon(
+                    connected,
+                    new ServerError("the server requests the password, but its identity is unverified: set"
+                            + " topology.mysql.ca, or trust-server-keys in a trusted network"));
+        }
+        if (loggedIn.isDone()) {
+            return new byte[1];
+        }
+        isKeyRequested = transport() != LastLogins.Transport.TLS;
+        return isKeyRequested ? new byte[] {REQUEST_KEY} : utf8(login.password() + "\0");
+    }
+
+    /**
+     * Fails the login, but lets it run to its end with an empty password. A server counts a connection that ends
+     * earlier towards {@code max_connect_errors}, and soon blocks this node (MySQL manual, "DNS Lookups and the Host
+     * Cache"). It does not count a wrong password.
+     */
+    private void abandon(ChannelHandlerContext connected, ServerError cause) {
+        if (loggedIn.completeExceptionally(cause)) {
+            connected.executor().schedule(() -> connected.close(), ABANDONED_LOGIN.toMillis(), TimeUnit.MILLISECONDS);
         }
     }
 
@@ -327,9 +374,9 @@ final class MySqlConnection extends SqlConnection {
         }
     }
 
-    /** The authentication response: the password's hash, scrambled with the server's nonce. */
+    /** The authentication response: the password's hash, scrambled with the server's nonce. None once it has failed. */
     private byte[] proof(String method) {
-        if (login.password().isEmpty()) {
+        if (login.password().isEmpty() || loggedIn.isDone()) {
             return new byte[0];
         }
         String algorithm = method.equals(SHA2) ? "SHA-256" : "SHA-1";

@@ -237,6 +237,13 @@ public final class MySqlInspector implements AutoCloseable {
                 .anyMatch(value -> !value.isEmpty() && !value.equals("0"));
     }
 
+    /** Whether failed probes could get a node blocked within days. See {@link OptionFile#MAX_CONNECT_ERRORS}. */
+    public synchronized boolean blocksHostsSoon() throws ServerError, IOException {
+        return !admin.run("select 1 as is_low from dual where @@global.max_connect_errors < 1000000"
+                        + " and not @@global.skip_name_resolve")
+                .isEmpty();
+    }
+
     /** See {@link Flavor#missingLockPluginQuery}. */
     public synchronized boolean lacksLockPlugin() throws ServerError, IOException {
         Optional<String> query = admin.flavor().missingLockPluginQuery();

@@ -16,15 +16,15 @@ import javax.crypto.spec.PBEKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The protocol of PostgreSQL: login, and simple queries (PostgreSQL documentation, "Frontend/Backend Protocol"). Never
- * sends an unencrypted password.
+ * The protocol of PostgreSQL: login, and simple queries (PostgreSQL documentation, "Frontend/Backend Protocol"). Only
+ * a verified server gets the password itself.
  */
 final class PostgresConnection extends SqlConnection {
 
     private static final int PROTOCOL = 3 << 16;
     private static final int TLS_REQUEST = 80877103;
     /** Limits the CPU time that a server can demand for SCRAM. */
-    private static final int MAX_ITERATIONS = 20_000;
+    private static final int MAX_ITERATIONS = 100_000;
 
     private static final String SCRAM = "SCRAM-SHA-256";
     /** No channel binding, in Base64. */
@@ -35,8 +35,8 @@ final class PostgresConnection extends SqlConnection {
     private String clientNonce = "";
     private byte[] serverSignature = new byte[0];
 
-    PostgresConnection(HostPort server, DatabaseLogin login) {
-        super(server, login);
+    PostgresConnection(HostPort server, boolean isLoopback, DatabaseLogin login) {
+        super(server, isLoopback, login);
     }
 
     @Override
@@ -72,10 +72,15 @@ final class PostgresConnection extends SqlConnection {
         if (isTlsRequested) {
             isTlsRequested = false;
             // extra bytes may have been injected by a man in the middle (CVE-2021-23222)
-            if (message.readableBytes() != 1 || message.readByte() != 'S' || login.tls() == null) {
-                throw new ServerError("the server does not offer TLS");
+            if (message.readableBytes() != 1) {
+                throw new ServerError("an invalid response to the request for TLS");
             }
-            startTls(connected, login.tls());
+            ServerError refusal = refusalOfClearText("topology.postgresql");
+            if (message.readByte() == 'S' && login.tls() != null) {
+                startTls(connected, login.tls());
+            } else if (refusal != null) {
+                throw refusal;
+            }
             start(connected);
             return;
         }
@@ -125,8 +130,9 @@ final class PostgresConnection extends SqlConnection {
         switch (method) {
             case 0 -> {}
             case 3 -> {
-                if (login.tls() == null) {
-                    throw new ServerError("the server requests the password, which needs TLS");
+                if (!login.has(DatabaseTls.Mode.VERIFIED)) {
+                    throw new ServerError(
+                            "the server requests the password, which needs TLS with topology.postgresql.ca");
                 }
                 send(connected, 'p', utf8(login.password()), new byte[1]);
             }
@@ -172,8 +178,11 @@ final class PostgresConnection extends SqlConnection {
         }
         String nonce = fields.getOrDefault('r', "");
         int iterations = Integer.parseInt(fields.getOrDefault('i', "0"));
-        if (clientNonce.isEmpty() || !nonce.startsWith(clientNonce) || iterations < 1 || iterations > MAX_ITERATIONS) {
+        if (clientNonce.isEmpty() || !nonce.startsWith(clientNonce) || iterations < 1) {
             throw new ServerError("an invalid challenge");
+        } else if (iterations > MAX_ITERATIONS) {
+            throw new ServerError("the password has " + iterations + " SCRAM iterations; set it again with"
+                    + " scram_iterations = " + MAX_ITERATIONS + " or less");
         }
         byte[] salt = Base64.getDecoder().decode(fields.getOrDefault('s', ""));
         String last = NO_BINDING + ",r=" + nonce;
@@ -196,7 +205,7 @@ final class PostgresConnection extends SqlConnection {
     }
 
     private byte[] salted(byte[] salt, int iterations) {
-        PBEKeySpec spec = new PBEKeySpec(login.password().toCharArray(), salt, iterations, 256);
+        PBEKeySpec spec = new PBEKeySpec(SaslPrep.of(login.password()).toCharArray(), salt, iterations, 256);
         return compute(() -> SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
                 .generateSecret(spec)
                 .getEncoded());

@@ -3,6 +3,7 @@ package io.heliograph.failover.db.client;
 import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.Outcome;
 import io.heliograph.kv.ServerText;
+import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** An error or invalid response from a database server. It shows that the server is up. */
@@ -20,6 +21,11 @@ public final class ServerError extends Exception {
     static final String UNSUPPORTED_VERSION = "unsupported-version";
 
     static final String TOO_MANY_CONNECTIONS = "1040";
+
+    static final String HOST_BLOCKED = "1129";
+
+    /** The code of a failed TLS handshake. No server sends it. */
+    static final String TLS_FAILED = "tls";
 
     private final String code;
     private final transient @Nullable Denial denial;
@@ -45,7 +51,14 @@ public final class ServerError extends Exception {
 
     /** An error that the server has sent. */
     static ServerError of(String code) {
-        return new ServerError(code, ServerText.error(code));
+        return new ServerError(
+                code, ServerText.error(code) + (code.equals(HOST_BLOCKED) ? "; raise max_connect_errors" : ""));
+    }
+
+    /** Whether a future has failed with this error. */
+    static boolean hasCode(@Nullable Throwable failure, String code) {
+        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        return cause instanceof ServerError error && error.code.equals(code);
     }
 
     /** Describes a response that cannot be parsed, without the exception's message, which can quote the response. */

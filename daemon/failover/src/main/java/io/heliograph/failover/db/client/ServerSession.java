@@ -119,11 +119,6 @@ final class ServerSession implements AutoCloseable {
         return Flavor.of(connection.version);
     }
 
-    /** Whether the connection has TLS. */
-    boolean hasTls() {
-        return connection.login.tls() != null;
-    }
-
     static ServerSession awaitLogin(CompletableFuture<ServerSession> login) throws ServerError, IOException {
         try {
             return login.get();

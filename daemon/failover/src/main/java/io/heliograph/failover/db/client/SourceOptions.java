@@ -5,7 +5,6 @@ import static io.heliograph.failover.db.client.ServerSession.quoted;
 import io.heliograph.failover.db.Flavor;
 import io.heliograph.failover.db.SourceTls;
 import io.heliograph.net.HostPort;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -43,11 +42,12 @@ final class SourceOptions {
         return flavor.sourceOption("password") + " = '" + quoted(login.password()) + "'";
     }
 
-    /** What a server without a source gets: a replica's options or, if none are known, TLS if this node uses it. */
-    static SourceTls orDefault(SourceTls replica, AdminSession admin) throws ServerError, IOException {
-        return replica.isKnown()
-                ? replica
-                : SourceTls.unverified(admin.session().hasTls());
+    /**
+     * What a server without a source gets: a replica's options or, if none are known, TLS if this node has seen that
+     * the source offers it.
+     */
+    static SourceTls orDefault(SourceTls replica, AdminSession admin, HostPort source) {
+        return replica.isKnown() ? replica : SourceTls.unverified(admin.hasTlsTo(source));
     }
 
     static List<String> tls(Flavor flavor, SourceTls tls) {

@@ -19,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
@@ -70,6 +69,8 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
     final DatabaseLogin login;
     private final HostPort server;
+    private final boolean isLoopback;
+    private volatile boolean hasTls;
     private @Nullable ChannelHandlerContext context;
 
     /** The queries that await their responses, oldest first. */
@@ -83,8 +84,9 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
 
     private boolean isFlushDue;
 
-    SqlConnection(HostPort server, DatabaseLogin login) {
+    SqlConnection(HostPort server, boolean isLoopback, DatabaseLogin login) {
         this.server = server;
+        this.isLoopback = isLoopback;
         this.login = login;
     }
 
@@ -135,6 +137,12 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     /** The event loop of a connection that has logged in. */
     ScheduledExecutorService loop() {
         return Objects.requireNonNull(context).executor();
+    }
+
+    LastLogins.Transport transport() {
+        return hasTls
+                ? LastLogins.Transport.TLS
+                : isLoopback ? LastLogins.Transport.LOOPBACK : LastLogins.Transport.CLEAR;
     }
 
     boolean isOpen() {
@@ -211,13 +219,32 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
         }
     }
 
+    /**
+     * Why the login must not go on with a server that offers no TLS; null if it may.
+     *
+     * @param section of the configuration, such as {@code topology.mysql}
+     */
+    @Nullable
+    ServerError refusalOfClearText(String section) {
+        if (login.has(DatabaseTls.Mode.VERIFIED)) {
+            return new ServerError("the server does not offer TLS, which " + section + ".ca requires");
+        }
+        return login.has(DatabaseTls.Mode.REQUIRED) && !isLoopback
+                ? new ServerError("the server does not offer TLS: give it a certificate, or set " + section
+                        + ".tls to optional on a trusted network")
+                : null;
+    }
+
     /** Starts TLS, before anything secret is sent. */
-    void startTls(ChannelHandlerContext connected, SSLContext tls) {
-        SSLEngine engine = tls.createSSLEngine(server.host(), server.port());
+    void startTls(ChannelHandlerContext connected, DatabaseTls tls) {
+        hasTls = true;
+        SSLEngine engine = tls.context().createSSLEngine(server.host(), server.port());
         engine.setUseClientMode(true);
-        SSLParameters parameters = engine.getSSLParameters();
-        parameters.setEndpointIdentificationAlgorithm("HTTPS");
-        engine.setSSLParameters(parameters);
+        if (tls.mode() == DatabaseTls.Mode.VERIFIED) {
+            SSLParameters parameters = engine.getSSLParameters();
+            parameters.setEndpointIdentificationAlgorithm("HTTPS");
+            engine.setSSLParameters(parameters);
+        }
         connected.pipeline().addFirst(new SslHandler(engine));
     }
 
@@ -283,7 +310,7 @@ abstract class SqlConnection extends SimpleChannelInboundHandler<ByteBuf> {
     @Override
     public void exceptionCaught(ChannelHandlerContext connected, Throwable cause) {
         if (cause.getCause() instanceof SSLException tls) {
-            fail(new ServerError("TLS: " + tls.getMessage()));
+            fail(new ServerError(ServerError.TLS_FAILED, "TLS: " + tls.getMessage()));
         } else if (cause instanceof IOException || cause instanceof ServerError) {
             fail(cause);
         } else {

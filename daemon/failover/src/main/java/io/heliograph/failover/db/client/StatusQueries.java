@@ -112,6 +112,12 @@ final class StatusQueries {
 
     private static final String SYNTAX_ERROR = "1064";
 
+    /**
+     * Of the binary log that MariaDB 12.3 can keep in InnoDB. That log ignores {@code sync_binlog}, rules out {@code
+     * AFTER_SYNC}, and need not begin a file at a restart (MariaDB's {@code Docs/replication/binlog.md}).
+     */
+    private static final String INNODB_LOG_SUFFIX = ".ibb";
+
     /** The columns of the replication status that become {@link ServerStatus#settings}, with their keys. */
     private static final Map<String, String> SOURCE_SETTINGS = Map.of(
             "Slave_heartbeat_period",
@@ -140,6 +146,15 @@ final class StatusQueries {
     private static final List<String> BINLOG_COUNTERS =
             List.of("binlog_cache_use", "binlog_stmt_cache_use", "binlog_bytes_written");
 
+    /**
+     * The WAL senders that serve standbys. That of a logical subscriber has a database, and {@code pg_receivewal}
+     * reports what it has written, but replays nothing.
+     */
+    static final String POSTGRES_STANDBYS =
+            """
+            pg_stat_replication where state in ('streaming', 'catchup') and (replay_lsn is not null or write_lsn is null)
+                and pid not in (select pid from pg_stat_activity where datid is not null)""";
+
     private static final String POSTGRES_STATUS =
             """
             select not pg_is_in_recovery() as writable, pg_has_role('pg_read_all_stats', 'usage') as may_read, r.status, r.sender_host, r.sender_port,
@@ -147,12 +162,13 @@ final class StatusQueries {
                         else round(extract(epoch from now() - pg_last_xact_replay_timestamp())) end as lag,
                    r.flushed_lsn || ' ' || r.last_msg_receipt_time as received, s.system_identifier as id,
                    extract(epoch from pg_postmaster_start_time()) as run,
-                   (select count(*) from pg_stat_replication where state in ('streaming', 'catchup')) as replicas,
+                   (select count(*) from {standbys}) as replicas,
                    case when pg_is_in_recovery() then coalesce(r.received_tli, c.timeline_id)::text
                         else left(pg_walfile_name(pg_current_wal_lsn()), 8) end as timeline,
                    coalesce(case when pg_is_in_recovery() then greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
                         else pg_current_wal_flush_lsn() end, '0/0') - '0/0' as position
-            from pg_control_system() s cross join pg_control_checkpoint() c left join pg_stat_wal_receiver r on true""";
+            from pg_control_system() s cross join pg_control_checkpoint() c left join pg_stat_wal_receiver r on true"""
+                    .replace("{standbys}", POSTGRES_STANDBYS);
 
     /**
      * Finds the writes that wait; needs the {@code PROCESS} privilege. It has one alternative for each kind of wait:
@@ -395,11 +411,12 @@ final class StatusQueries {
         settings.putAll(Filters.settings(role));
         rows.forEach(row -> settings.putAll(Filters.settings(row)));
         String log = role.getOrDefault("log", "0");
+        boolean hasInnoDbLog = log.endsWith(INNODB_LOG_SUFFIX);
 
         return new ServerStatus(
                         role.getOrDefault(flavor.hasUniqueId() ? "uuid" : "id", ""),
                         role.getOrDefault("run", ""),
-                        Integer.parseInt(log.substring(log.lastIndexOf('.') + 1)),
+                        hasInnoDbLog ? 0 : Integer.parseInt(log.substring(log.lastIndexOf('.') + 1)),
                         0,
                         flavor.gtids(role.getOrDefault("position", "")),
                         flavor.gtids(role.getOrDefault("history", "")),
@@ -410,7 +427,9 @@ final class StatusQueries {
                         sources,
                         isGroup
                                 ? List.of("belongs to Group Replication, which elects its own master")
-                                : ServerAdvice.replicationBlockers(flavor, settings, rows),
+                                : hasInnoDbLog
+                                        ? List.of("has binlog_storage_engine = innodb, which is not supported")
+                                        : ServerAdvice.replicationBlockers(flavor, settings, rows),
                         ServerAdvice.promotionBlockers(settings, rows),
                         List.of(),
                         Map.of(),

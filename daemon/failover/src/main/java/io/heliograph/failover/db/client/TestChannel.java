@@ -59,7 +59,7 @@ final class TestChannel {
                 throw new ServerError(admin.address() + " is no longer the master");
             }
             drop();
-            SourceTls tls = SourceOptions.orDefault(replicaTls, admin);
+            SourceTls tls = SourceOptions.orDefault(replicaTls, admin, source);
             Map<String, String> status = connect(source, login, tls);
             if (isSourceFull(status) && login != null) {
                 drop();

@@ -20,7 +20,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.ThrowingConsumer;
@@ -43,7 +44,7 @@ class HostileRequestsTest {
     @ValueSource(strings = {"mysql_clear_password", "dialog", "sha256_password", "caching_sha2_password"})
     void when_mysql_requests_the_password_then_it_gets_neither_the_text_nor_a_request_for_its_key(String method)
             throws IOException {
-        AtomicInteger responses = new AtomicInteger();
+        Set<String> responses = ConcurrentHashMap.newKeySet();
         runMySqlClients(client -> {
             client.greet();
             client.send(mysqlPacket(2, text("\376" + method + "\0\4Enter your password\0")));
@@ -51,10 +52,12 @@ class HostileRequestsTest {
                 client.readPacket(); // the hash
                 client.send(mysqlPacket(4, 1, 4)); // full authentication
             }
-            client.readPacket();
-            responses.incrementAndGet();
+            responses.add(client.readPacket());
+            client.send(mysqlPacket(6, 0xFF, 1045 % 256, 1045 / 256));
         });
-        assertThat(responses).hasValue(0);
+        assertThat(responses)
+                .as("only the empty password, which ends the login")
+                .containsExactly("\0");
     }
 
     @Test

@@ -2,12 +2,14 @@ package io.heliograph.failover.sim.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.heliograph.core.condition.Condition;
 import io.heliograph.failover.db.Measure;
 import io.heliograph.failover.detect.ReportedMaster;
 import io.heliograph.failover.detect.Survey;
 import io.heliograph.failover.explain.ReportText;
 import io.heliograph.failover.sim.Setup;
 import io.heliograph.failover.sim.SimServer;
+import io.heliograph.failover.sim.Simulation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,6 +47,40 @@ class OldMasterScenarioTest extends Scenario {
                 "db1 is left alone",
                 60_000,
                 () -> db1.source() == null && stateOf(db1).rebuild() == null);
+    }
+
+    private boolean isCritical(Condition kind) {
+        return sim.status().conditions().stream()
+                .anyMatch(each -> each.kind() == kind
+                        && db1.address().equals(each.server())
+                        && each.severity() == Condition.Severity.CRITICAL);
+    }
+
+    @ParameterizedTest
+    @CsvSource({MARIADB + ", PROBE_FAILED", MYSQL + ", PROBE_FAILED", MYSQL + ", SPLIT_BRAIN"})
+    void when_an_old_master_answers_but_cannot_be_fenced_then_that_is_critical_until_it_is(
+            String version, Condition kind) {
+        start(Setup.semiSync(version, 3));
+        db1.freeze();
+        expectFailover();
+        expectCompletion();
+        sim.expectAlways(
+                "silence is not critical",
+                10_000,
+                () -> sim.status().worst().severity() != Condition.Severity.CRITICAL);
+
+        db1.setOutOfConnections(kind == Condition.PROBE_FAILED);
+        sim.interference =
+                (server, statement) -> server == db1 ? Simulation.Interference.ERROR : Simulation.Interference.NONE;
+        db1.thaw();
+
+        sim.expect("the condition", 20_000, () -> sim.status().has(kind));
+        sim.expectAlways("the leader has time to fence", 3_000, () -> !isCritical(kind));
+        sim.expect("it is critical", 12_000, () -> isCritical(kind));
+
+        db1.setOutOfConnections(false);
+        sim.interference = (server, statement) -> Simulation.Interference.NONE;
+        sim.expect("the fence", 40_000, () -> !db1.isWritable() && !isCritical(kind));
     }
 
     @ParameterizedTest
